@@ -20,8 +20,8 @@ export const RPC_LIMITS = {
   /** Reads and memory that callers may use (load.ts). */
   load: {
     turns: {
-      // One read can use the disk while another serialises its answer.
-      atOnce: 2,
+      // A read waits for a few turns of the event loop, which are long under load. The cost below limits their work.
+      atOnce: 4,
       perSource: { entries: 512, bytes: Number.POSITIVE_INFINITY },
       total: { entries: 4_096, bytes: Number.POSITIVE_INFINITY },
     },

@@ -6,11 +6,14 @@
  * there, or the list LEAVING names them. So a start looks at about a thousand files, however large the store is.
  */
 import { randomBytes } from 'node:crypto'
+import { closeSync, openSync, readSync } from 'node:fs'
 import { open, readdir, readFile, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { utf8 } from '../../src/bytes.ts'
+import { systemClock } from '../platform/clock.ts'
 import { makeFolder, syncFolder, writeDurably } from '../platform/durable-file.ts'
 import { systemCode } from '../platform/system-code.ts'
+import { QuickReads } from './quick-reads.ts'
 
 /** The name of the folder inside a store. */
 export const BLOCKS_FOLDER = 'blocks'
@@ -22,6 +25,7 @@ const FILE = /^\d+\/(\d+)-[0-9a-f]{16}$/
 export class BlockFiles {
   readonly #folder: string
   readonly #shardFiles: number
+  readonly #quick = new QuickReads(systemClock)
   #shard = 0
   /** The number of files that the newest shard has got. */
   #taken = 0
@@ -80,15 +84,15 @@ export class BlockFiles {
 
   /** Undefined if there is no such file. The result is shorter if the file ends before `end`. */
   async readPart(name: string, start: number, end: number): Promise<Uint8Array | undefined> {
-    const file = await ifThere(open(join(this.#folder, name), 'r'))
-    if (!file) return undefined
-    try {
-      const bytes = new Uint8Array(end - start)
-      const { bytesRead } = await file.read(bytes, 0, bytes.length, start)
-      return bytes.subarray(0, bytesRead)
-    } finally {
-      await file.close()
-    }
+    const path = join(this.#folder, name)
+    const bytes = new Uint8Array(end - start)
+    const read = async () =>
+      this.#quick.read(
+        () => fillNow(bytes, path, start),
+        () => fill(bytes, path, start),
+      )
+    const length = await ifThere(read())
+    return length === undefined ? undefined : bytes.subarray(0, length)
   }
 
   /** Call this before the batch that leaves these files over, and `remove` after it. */
@@ -103,6 +107,26 @@ export class BlockFiles {
     for (const path of paths) await rm(path, { force: true })
     for (const shard of new Set(paths.map(dirname))) await ifThere(syncFolder(shard))
     await rm(join(this.#folder, LEAVING), { force: true })
+  }
+}
+
+/** Fills `bytes` from the file, from `start` on. Returns how many there were. */
+async function fill(bytes: Uint8Array, path: string, start: number): Promise<number> {
+  const file = await open(path, 'r')
+  try {
+    return (await file.read(bytes, 0, bytes.length, start)).bytesRead
+  } finally {
+    await file.close()
+  }
+}
+
+/** Like `fill`, on the calling thread. */
+function fillNow(bytes: Uint8Array, path: string, start: number): number {
+  const file = openSync(path, 'r')
+  try {
+    return readSync(file, bytes, 0, bytes.length, start)
+  } finally {
+    closeSync(file)
   }
 }
 

@@ -3,9 +3,11 @@
 import { statfs } from 'node:fs/promises'
 import { ClassicLevel } from 'classic-level'
 import { errorMessage } from '../../src/errors.ts'
+import { systemClock } from '../platform/clock.ts'
 import { systemCode } from '../platform/system-code.ts'
 import type { Kv, KvWrite } from './kv.ts'
 import { forgetStopped, hasStore, noteStopped, refuseDamagedFiles } from './level-files.ts'
+import { QuickReads } from './quick-reads.ts'
 import { damaged, StoreError } from './store-error.ts'
 
 export interface LevelOptions {
@@ -18,6 +20,8 @@ export interface LevelOptions {
 }
 
 const BUFFER_BYTES = 8 * 1024 * 1024
+/** More keys than a proof asks for at once are always read on the thread pool. */
+const QUICK_KEYS_MAX = 8
 
 /**
  * Opens the store in `folder`. LevelDB's lock makes a second process on it fail with `store-locked`;
@@ -45,21 +49,31 @@ export async function openLevel(folder: string, options: LevelOptions = {}): Pro
   let failed: StoreError | undefined
   /** Reads wait while the store is being reopened. */
   let ready: Promise<void> = Promise.resolve()
-  const read = <T>(operation: () => Promise<T>): Promise<T> =>
+  const read = <T>(operation: () => T | Promise<T>): Promise<T> =>
     ready.then(operation).catch((error: unknown) => Promise.reject(ioError(error)))
+  const quick = new QuickReads(systemClock)
+  const getMany = (keys: readonly Uint8Array[]) =>
+    read(() => {
+      const later = () => level.getMany([...keys])
+      if (keys.length > QUICK_KEYS_MAX) return later()
+      return quick.read(() => keys.map((key) => level.getSync(outsideHeap(key))), later)
+    })
 
   return {
-    get: (key) => read(() => level.get(key)),
-    getMany: (keys) => read(() => level.getMany([...keys])),
+    get: async (key) => (await getMany([key]))[0],
+    getMany,
     findFirst: (keys) =>
       read(async () => {
         for (const [i, key] of keys.entries()) {
-          const value = level.getSync(key)
+          const value = level.getSync(outsideHeap(key))
           if (value !== undefined) return [i, value]
         }
         return undefined
       }),
-    hasMany: (keys) => read(() => level.hasMany([...keys])),
+    async hasMany(keys) {
+      if (keys.length > QUICK_KEYS_MAX) return read(() => level.hasMany([...keys]))
+      return (await getMany(keys)).map((value) => value !== undefined)
+    },
     async write(batch, sync) {
       await ready
       // A failed write may leave half a record in LevelDB's log. LevelDB would write the next records after it, and
@@ -101,6 +115,16 @@ export async function openLevel(folder: string, options: LevelOptions = {}): Pro
       if (!failed && !evenIfDamaged) await noteStopped(folder).catch(() => {})
     },
   }
+}
+
+/** One for each length of a short key. */
+const KEY_COPIES = Array.from({ length: 65 }, (_, length) => Buffer.allocUnsafeSlow(length))
+
+/** The key in memory that LevelDB can read, until the next call. Otherwise V8 allocates such memory for each short key. */
+function outsideHeap(key: Uint8Array): Uint8Array {
+  const copy = KEY_COPIES[key.length]
+  copy?.set(key)
+  return copy ?? key
 }
 
 /**

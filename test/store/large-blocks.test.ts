@@ -3,6 +3,7 @@ import { deepEqual, equal, match, ok, rejects } from 'node:assert/strict'
 import { cp, mkdtemp, readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
+import { setImmediate } from 'node:timers/promises'
 import { opensslSuite } from '../../node/crypto/openssl.ts'
 import { answerFrom } from '../../node/ledger/sync/answer.ts'
 import { checkFolder } from '../../node/store/check-folder.ts'
@@ -68,6 +69,26 @@ describe('a store with large blocks', function () {
       deepEqual(await leafAt(store, index), await leafAt(twin, index))
     }
   }
+
+  it('reads a leaf and its path without waiting for the event loop, and lets it turn during a long walk', async () => {
+    await inStore(async ({ chain, tree, tip }) => {
+      const isInOneTurn = async (work: () => Promise<unknown>) => {
+        await setImmediate()
+        const done = work().then(() => true)
+        return Promise.race([done, setImmediate(false)]).finally(() => done)
+      }
+      const index = firstOf(2) + 3
+      const read = () => Promise.all([chain.leaf(index), tree.inclusionPath(index, tip.size)])
+      // The first attempt searches for the block. On a busy machine, others use up their time.
+      const attempts = []
+      for (let i = 0; i < 20; i++) attempts.push(await isInOneTurn(read))
+      ok(attempts.includes(true))
+      const walk = async () => {
+        for (let i = 0; i < 200; i++) await read()
+      }
+      equal(await isInOneTurn(walk), false)
+    })
+  })
 
   it('has a file for each, gives the same leaves, and is sound for fsck', async () => {
     equal((await blockFilesOf(folder)).length, BLOCKS)

@@ -1,0 +1,38 @@
+/**
+ * Decides whether a small read is made on the calling thread. From the kernel's cache it takes microseconds there. On the
+ * thread pool it waits for the next turn of the event loop, which takes tens of milliseconds under load, and a proof needs
+ * a dozen reads in a row.
+ *
+ * Each turn has a budget of time. Reads beyond it go to the pool. So a long walk through the store lets other work in, and a
+ * slow disk delays a turn by one read.
+ */
+import type { Clock } from '../platform/clock.ts'
+
+const TURN_MS = 2
+/** What a read counts at least. Its caller works on the result, too. */
+const READ_MS_MIN = 0.05
+
+export class QuickReads {
+  readonly #clock: Pick<Clock, 'elapsed' | 'soon'>
+  #spentMs = 0
+
+  constructor(clock: Pick<Clock, 'elapsed' | 'soon'>) {
+    this.#clock = clock
+  }
+
+  /** The result of `now`, or that of `later` if this turn has no time left. */
+  read<T>(now: () => T, later: () => Promise<T>): T | Promise<T> {
+    if (this.#spentMs >= TURN_MS) return later()
+    if (this.#spentMs === 0) this.#clock.soon(() => this.#nextTurn())
+    const startMs = this.#clock.elapsed()
+    try {
+      return now()
+    } finally {
+      this.#spentMs += Math.max(READ_MS_MIN, this.#clock.elapsed() - startMs)
+    }
+  }
+
+  #nextTurn(): void {
+    this.#spentMs = 0
+  }
+}
