@@ -12,8 +12,18 @@ export const toHex: (bytes: Uint8Array) => string = bytesToHex
 const encoder = new TextEncoder()
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
+/** V8 keeps arrays up to this length in its own heap, where they cost a tenth of what TextEncoder makes. */
+const SHORT_BYTES_MAX = 64
+
 export function utf8(text: string): Uint8Array {
-  return encoder.encode(text)
+  if (text.length > SHORT_BYTES_MAX) return encoder.encode(text)
+  const bytes = new Uint8Array(text.length)
+  for (let i = 0; i < bytes.length; i++) {
+    const code = text.charCodeAt(i)
+    if (code > 0x7f) return encoder.encode(text)
+    bytes[i] = code
+  }
+  return bytes
 }
 
 /**

@@ -107,10 +107,16 @@ function scan(text: string): Pick<Noted, 'respelled' | 'hasEscapedName'> {
   let hasEscapedName = false
   const names: (Set<string> | undefined)[] = []
   let nameExpected = false
+  // Most texts have no string that could hold a lone surrogate.
+  const isPlain = !text.includes('\\u') && text.isWellFormed()
   for (let i = 0; i < text.length; i++) {
     const code = text.charCodeAt(i)
     if (code === 0x22) {
       const end = stringEnd(text, i)
+      if (isPlain && !nameExpected) {
+        i = end
+        continue
+      }
       const raw = text.slice(i + 1, end)
       const value = raw.includes('\\') ? unescapeString(text.slice(i, end + 1)) : raw
       if (!value.isWellFormed()) throw new FormatError('bad-utf8', 'A string holds a lone surrogate.')
@@ -170,7 +176,7 @@ function unescapeString(token: string): string {
 
 function numberEnd(text: string, start: number): number {
   let end = start
-  while (end + 1 < text.length && /[-+.0-9eE]/.test(text[end + 1]!)) end++
+  while (end + 1 < text.length && '0123456789-+.eE'.includes(text[end + 1]!)) end++
   return end
 }
 

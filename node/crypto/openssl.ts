@@ -103,9 +103,15 @@ export const opensslInThread: SignatureSuite = {
   },
 }
 
-/** SHA-256 in one native call. */
+/**
+ * SHA-256 in one native call. The digest comes as a text, because a Buffer takes twice as long: its memory is outside of V8's
+ * heap. A text cannot be zeroed, so derive no keys with this.
+ */
 export function sha256(bytes: Uint8Array): Uint8Array {
-  return plain(hash('sha256', bytes, 'buffer'))
+  const text = hash('sha256', bytes, 'binary')
+  const digest = new Uint8Array(text.length)
+  for (let i = 0; i < digest.length; i++) digest[i] = text.charCodeAt(i)
+  return digest
 }
 
 function view(bytes: Uint8Array): Buffer {

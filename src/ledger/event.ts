@@ -44,6 +44,11 @@ const REQUIRED = ['specversion', 'id', 'source', 'type', 'subject', 'time', 'dat
 
 const RESERVED: readonly string[] = Object.values(PAYLOAD_TYPES).filter((type) => !WITH_EVENTS.includes(type))
 
+// Events that follow one another mostly have the same source and type of content.
+const isSource = unlessRepeated(isUriReference)
+const isContentType = unlessRepeated(isMediaType)
+const isJsonContent = unlessRepeated(isJsonType)
+
 /**
  * Reads a submitted payload of the given type, and returns at least one claim. Throws FormatError, and RefusedError
  * reserved-payload-type for types that only the ledger itself may write.
@@ -104,28 +109,28 @@ export function readEvent(value: Json): Claim {
     if (!Object.hasOwn(event, name))
       throw new FormatError('missing-field', `The event lacks "${name}".`, { name })
   }
-  for (const [name, attribute] of Object.entries(event)) checkAttribute(name, attribute)
+  for (const name of Object.keys(event)) checkAttribute(name, event[name]!)
   if (event.specversion !== '1.0') throw new FormatError('bad-event', '"specversion" must be "1.0".')
   if (Object.hasOwn(event, 'data') && Object.hasOwn(event, 'data_base64')) {
     throw new FormatError('bad-event', 'An event has "data" or "data_base64", not both.')
   }
   checkContent(event)
-  if (event.dataschema !== undefined && !isUri(attributeText(event, 'dataschema'))) {
+  if (event.dataschema !== undefined && !isUri(checkedText(event, 'dataschema'))) {
     throw new FormatError('bad-event', `"dataschema" must be a URI (RFC 3986) with its scheme. ${ENCODE}`)
   }
-  const source = attributeText(event, 'source')
-  if (!isUriReference(source)) {
+  const source = checkedText(event, 'source')
+  if (!isSource(source)) {
     const examples = 'such as https://ci.example/build or /ci/build'
     throw new FormatError('bad-event', `"source" must be a URI reference (RFC 3986), ${examples}. ${ENCODE}`)
   }
   return {
-    id: attributeText(event, 'id'),
+    id: checkedText(event, 'id'),
     source,
-    type: attributeText(event, 'type'),
-    subject: attributeText(event, 'subject'),
+    type: checkedText(event, 'type'),
+    subject: checkedText(event, 'subject'),
     time: timestamp(event.time),
     ...(filledIn(event).includes('time') && { timeFilledIn: true as const }),
-    ...(event.ledger === undefined ? {} : { ledger: attributeText(event, 'ledger') }),
+    ...(event.ledger === undefined ? {} : { ledger: checkedText(event, 'ledger') }),
   }
 }
 
@@ -138,7 +143,8 @@ function readDecision(value: Json): Claim {
 
 function readBatch(value: Json): Claim[] {
   const claims = array(value, 'The batch', 1, BATCH_EVENTS_MAX).map(readEvent)
-  const names = new Set(claims.map(({ source, id }) => JSON.stringify([source, id])))
+  // A source has no space.
+  const names = new Set(claims.map(({ source, id }) => `${source} ${id}`))
   if (names.size !== claims.length)
     throw new FormatError('bad-event', 'Two events of the batch share source and id.')
   return claims
@@ -186,15 +192,15 @@ function readStatement(value: Json): Claim[] {
 }
 
 function checkContent(event: JsonObject): void {
-  const type = attributeText(event, 'datacontenttype')
-  if (!isMediaType(type)) {
+  const type = checkedText(event, 'datacontenttype')
+  if (!isContentType(type)) {
     throw new FormatError(
       'bad-event',
       '"datacontenttype" must be a media type such as application/json or text/plain.',
     )
   }
   const { data } = event
-  if (data === undefined || data === null || typeof data === 'string' || isJsonType(type)) return
+  if (data === undefined || data === null || typeof data === 'string' || isJsonContent(type)) return
   throw new FormatError(
     'bad-event',
     `"data" of the type ${type} must be a text. Give "datacontenttype" a JSON type, or the bytes as "data_base64".`,
@@ -232,6 +238,22 @@ function checkAttribute(name: string, value: Json): void {
 
 function attributeText(holder: JsonObject, name: string): string {
   return text(holder[name], `"${name}"`, ATTRIBUTE_BYTES_MAX)
+}
+
+/** Like `attributeText`, after `checkAttribute`, which has checked the value if it is a text. */
+function checkedText(event: JsonObject, name: string): string {
+  const value = event[name]
+  return typeof value === 'string' ? value : attributeText(event, name)
+}
+
+/** `check`, which is not asked again about the text that it has accepted last. */
+function unlessRepeated(check: (text: string) => boolean): (text: string) => boolean {
+  let accepted: string | undefined
+  return (text) => {
+    if (text !== accepted && !check(text)) return false
+    accepted = text
+    return true
+  }
 }
 
 /** Returns the time as it was spelled. */

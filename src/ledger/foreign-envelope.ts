@@ -48,6 +48,6 @@ export function withKeyIds({ signatures, ...rest }: ForeignEnvelope, keyids: rea
 /** Converts base64 of either alphabet to the standard one, with padding. */
 function respelled(value: Json | undefined, what: string): string {
   if (typeof value !== 'string') throw new FormatError('bad-field', `${what} must be a base64 text.`)
-  const standard = /[-_]/.test(value) ? value.replaceAll('-', '+').replaceAll('_', '/') : value
+  const standard = value.replaceAll('-', '+').replaceAll('_', '/')
   return standard.length % 4 === 0 ? standard : standard + '='.repeat(4 - (standard.length % 4))
 }

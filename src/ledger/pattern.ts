@@ -2,6 +2,7 @@
 
 /** Takes linear time for each star. Builds no regular expression from a member's text. */
 export function matches(pattern: string, text: string): boolean {
+  if (pattern === '*') return true
   const parts = pattern.split('*')
   if (parts.length === 1) return pattern === text
   const first = parts[0]!

@@ -4,6 +4,7 @@
  */
 
 const RFC3339 = /^(\d{4})-(\d\d)-(\d\d)[Tt](\d\d):(\d\d):(\d\d)(?:\.\d{1,9})?(?:[Zz]|[+-](\d\d):(\d\d))$/
+const ZERO = '0'.charCodeAt(0)
 
 /** The form of an RFC 3339 date-time, for JSON Schemas. `isTimestamp` also checks that the date exists. */
 export const TIMESTAMP_PATTERN = RFC3339.source
@@ -13,21 +14,20 @@ export const TIMESTAMP_PATTERN = RFC3339.source
  * seconds (`:60`) are rejected, because it is not known in advance which ones are real.
  */
 export function isTimestamp(text: string): boolean {
-  const parts = RFC3339.exec(text)
-  if (parts === null) return false
-  const [year, month, day, hour, minute, second, offsetHour, offsetMinute] = parts
-    .slice(1)
-    .map((digits) => Number(digits ?? 0)) as [number, number, number, number, number, number, number, number]
+  if (!RFC3339.test(text)) return false
+  const twoDigits = (at: number) => 10 * (text.charCodeAt(at) - ZERO) + text.charCodeAt(at + 1) - ZERO
+  const month = twoDigits(5)
+  const day = twoDigits(8)
+  const hasOffset = text[text.length - 3] === ':'
   return (
     month >= 1 &&
     month <= 12 &&
     day >= 1 &&
-    day <= daysIn(year, month) &&
-    hour <= 23 &&
-    minute <= 59 &&
-    second <= 59 &&
-    offsetHour <= 23 &&
-    offsetMinute <= 59
+    day <= daysIn(100 * twoDigits(0) + twoDigits(2), month) &&
+    twoDigits(11) <= 23 &&
+    twoDigits(14) <= 59 &&
+    twoDigits(17) <= 59 &&
+    (!hasOffset || (twoDigits(text.length - 5) <= 23 && twoDigits(text.length - 2) <= 59))
   )
 }
 

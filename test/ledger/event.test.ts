@@ -141,6 +141,20 @@ describe('a CloudEvents event', () => {
   })
 })
 
+describe('events that follow one another', () => {
+  it('are each judged by their own source and type of content', () => {
+    for (const bad of [
+      { source: 'a b' },
+      { datacontenttype: 'json' },
+      { datacontenttype: 'text/plain', data: {} },
+    ]) {
+      readEvent(EVENT)
+      refuse('bad-event', bad)
+      refuse('bad-event', bad)
+    }
+  })
+})
+
 describe('the time of an event', () => {
   const DAYS = [31, 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31]
 

@@ -109,6 +109,7 @@ export class Admission {
       this.#judgeRules(entry) ??
       (accepted ? undefined : this.#judgeTimes(entry))
     if (untimely) return untimely
+    const { height } = this.#store.tip
     const before = await this.#findEarlier(entry)
     // The other verdicts tell what the ledger has, so the sender must first show that it may sign such an event.
     if (before && (accepted || before.outcome === 'known')) return before
@@ -125,7 +126,7 @@ export class Admission {
     }
     await earlier
     // Other entries were admitted and applied meanwhile. Blocks applied from here on look into the pool themselves.
-    const meanwhile = await this.#findEarlier(entry)
+    const meanwhile = await this.#findEarlier(entry, before ? undefined : height)
     if (meanwhile) return meanwhile
     // A change of membership that was applied meanwhile has checked the pool before this entry was in it.
     if (state.membership !== this.#store.state.membership) {
@@ -203,14 +204,16 @@ export class Admission {
     return rival !== undefined && rival.id !== entry.id
   }
 
-  /** The verdict on an entry if the chain or the pool has the same leaf or one of the same CloudEvents. */
-  async #findEarlier(entry: Entry): Promise<EntryVerdict | undefined> {
-    let height: number
-    let recorded: Awaited<ReturnType<LedgerStore['leaves']['recorded']>>
-    do {
+  /**
+   * The verdict on an entry if the chain or the pool has the same leaf or one of the same CloudEvents.
+   * @param searched the chain up to this height is known to have neither
+   */
+  async #findEarlier(entry: Entry, searched = -1): Promise<EntryVerdict | undefined> {
+    let recorded: { readonly leaf?: number | undefined; readonly event?: number | undefined } = {}
+    for (let height = searched; height < this.#store.tip.height; ) {
       height = this.#store.tip.height
       recorded = await this.#store.leaves.recorded(entry)
-    } while (this.#store.tip.height > height)
+    }
     if (this.#pool.get(entry.id)) return { outcome: 'known' }
     if (recorded.leaf !== undefined) return { outcome: 'known' }
     const rival = this.#findInPool(entry)
