@@ -9,10 +9,10 @@ import type { SignatureSuite } from '../../src/crypto/suite.ts'
 const IN_FLIGHT_MAX = 8
 
 /**
- * Verifications that begin in one turn of the event loop. A suite that verifies in this thread needs about 2 ms for them, and
+ * Verifications that begin in one turn of the event loop. A suite that verifies in this thread needs 2 to 4 ms for them, and
  * then lets others work.
  */
-const PER_TURN_MAX = 64
+const PER_TURN_MAX = 32
 
 /** At least one verification in this many is for catching up, so that it ends under load, too. */
 const PAST_SHARE = 4

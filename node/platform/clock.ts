@@ -38,3 +38,12 @@ export function sleep(clock: Pick<Clock, 'after'>, ms: number): Promise<void> {
 export function nextTurn(clock: Pick<Clock, 'soon'>): Promise<void> {
   return new Promise((resolve) => clock.soon(resolve))
 }
+
+/** Takes one step of `work` in each turn of the event loop, and resolves with its result. */
+export async function inTurns<T>(clock: Pick<Clock, 'soon'>, work: Iterator<unknown, T>): Promise<T> {
+  for (;;) {
+    const step = work.next()
+    if (step.done) return step.value
+    await nextTurn(clock)
+  }
+}

@@ -34,6 +34,18 @@ export interface Block {
  * @param mayHaveHoles whether entries may have been pruned: only in a block that is committed
  */
 export function decodeBlock(bytes: Uint8Array, mayHaveHoles = false): Block {
+  const steps = decodeBlockInSteps(bytes, mayHaveHoles)
+  for (;;) {
+    const { done, value } = steps.next()
+    if (done) return value
+  }
+}
+
+/** Hashing this much takes 1 to 2 ms. */
+const STEP_BYTES = 262_144
+
+/** Like `decodeBlock`, for a caller that has other work to do: it yields now and then while it hashes the leaves. */
+export function* decodeBlockInSteps(bytes: Uint8Array, mayHaveHoles = false): Generator<undefined, Block> {
   if (bytes.length > BLOCK_BYTES_MAX) {
     throw new FormatError('too-large', `A block has at most ${BLOCK_BYTES_MAX} bytes.`, {
       bytes: bytes.length,
@@ -55,7 +67,15 @@ export function decodeBlock(bytes: Uint8Array, mayHaveHoles = false): Block {
       `The seal counts ${seal.count} entries; the block holds ${leaves.length - 1}.`,
     )
   }
-  const leafHashes = leafHashesOf({ leaves, holes })
+  const leafHashes: Uint8Array[] = []
+  let hashedBytes = 0
+  for (const hash of leafHashesOf({ leaves, holes })) {
+    hashedBytes += leaves[leafHashes.length]!.length
+    leafHashes.push(hash)
+    if (hashedBytes < STEP_BYTES) continue
+    hashedBytes = 0
+    yield
+  }
   const root = entriesRoot(leafHashes.slice(0, -1))
   if (toHex(root) !== toHex(seal.entriesRoot)) {
     throw new FormatError('bad-block', "The entries do not hash to the seal's root.")

@@ -44,8 +44,8 @@ export function decodeLeaves(bytes: Uint8Array, max: number): LeavesWithHoles {
 }
 
 /** The RFC 6962 leaf hash of each leaf. */
-export function leafHashesOf({ leaves, holes }: LeavesWithHoles): Uint8Array[] {
-  return leaves.map((leaf, place) => holes.get(place)?.hash ?? leafHash(leaf))
+export function* leafHashesOf({ leaves, holes }: LeavesWithHoles): Generator<Uint8Array> {
+  for (const [place, leaf] of leaves.entries()) yield holes.get(place)?.hash ?? leafHash(leaf)
 }
 
 export function encodeLeaves({ leaves, holes }: LeavesWithHoles): Uint8Array {

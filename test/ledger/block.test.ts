@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { fromUtf8, toHex, utf8 } from '../../src/bytes.ts'
 import { canonicalJson, type JsonObject } from '../../src/json.ts'
-import { type Block, decodeBlock } from '../../src/ledger/block.ts'
+import { type Block, decodeBlock, decodeBlockInSteps } from '../../src/ledger/block.ts'
 import { genesisState, nextPlace } from '../../src/ledger/chain.ts'
 import { encodeEnvelope } from '../../src/ledger/dsse.ts'
 import { encodeLeaves } from '../../src/ledger/hole.ts'
@@ -112,6 +112,17 @@ describe('a block', () => {
     assert.equal(block.id, toHex(leafHash(block.leaves.at(-1)!)))
     assert.deepEqual(block.seal.entriesRoot, mth(block.leaves.slice(0, -1)))
     assert.equal(block.seal.count, 3)
+  })
+
+  it('is decoded in several steps if it is large', async () => {
+    const entries = await Promise.all(
+      Array.from({ length: 20 }, (_, i) => entryOf({ id: `${i}`, data: 'x'.repeat(40_000) })),
+    )
+    const large = await blockOn(genesisState(await exampleGenesis()), entries)
+    const steps = decodeBlockInSteps(large.bytes)
+    let [count, step] = [1, steps.next()]
+    for (; !step.done; step = steps.next()) count++
+    assert.deepEqual([count, step.value.leafHashes], [5, large.leaves.map(leafHash)])
   })
 
   it('may have no leaf but its seal', async () => {

@@ -6,13 +6,13 @@ import type { Configuration, Block as RaftBlock } from '../../../consensus/types
 import { toHex } from '../../../src/bytes.ts'
 import type { PublicKey, SignatureSuite } from '../../../src/crypto/suite.ts'
 import { invariant, RefusedError } from '../../../src/errors.ts'
-import { type Block, decodeBlock } from '../../../src/ledger/block.ts'
+import { type Block, decodeBlockInSteps } from '../../../src/ledger/block.ts'
 import { type ChainState, checkBlock, extend } from '../../../src/ledger/chain.ts'
 import { type Entry, entryAt, uniqueHashes, verifyAll } from '../../../src/ledger/entry.ts'
 import type { Membership } from '../../../src/ledger/membership.ts'
 import { RULES, unknownRules } from '../../../src/ledger/rules.ts'
 import type { VerifyLanes } from '../../crypto/verify-queue.ts'
-import { type Clock, nextTurn } from '../../platform/clock.ts'
+import { type Clock, inTurns, nextTurn } from '../../platform/clock.ts'
 import type { AppliedBlock } from '../../store/derived.ts'
 import type { LedgerStore } from '../../store/ledger-store.ts'
 import { toRaftBlock } from '../../store/raft-log.ts'
@@ -123,7 +123,8 @@ export class Unapplied {
   async check(parent: string, blocks: readonly RaftBlock[], now: number): Promise<RaftBlock[]> {
     const base = this.#base(parent)
     const read: AppliedBlock[] = []
-    for (const block of blocks) read.push(await this.read(decodeMatching(block, now)))
+    for (const block of blocks)
+      read.push(await this.read(await inTurns(this.#clock, decodeMatching(block, now))))
     const checked = await this.#check(base, read, now, false, this.#suites.urgent).catch((error: unknown) => {
       this.#examine(read)
       throw error
@@ -296,8 +297,11 @@ function withConfiguration(block: Block, before: Membership, after: Membership):
  * Decodes the block of a Raft block. Throws RefusedError if the header differs from the seal. Only blocks of the own log
  * may have holes: it had fetched them with a proof.
  */
-function decodeMatching({ height, term, hash, prev, body }: RaftBlock, now: number): Block {
-  const block = decodeBlock(body, now === Number.POSITIVE_INFINITY)
+function* decodeMatching(
+  { height, term, hash, prev, body }: RaftBlock,
+  now: number,
+): Generator<undefined, Block> {
+  const block = yield* decodeBlockInSteps(body, now === Number.POSITIVE_INFINITY)
   const { seal } = block
   if (block.id !== hash || seal.height !== height || seal.term !== term || toHex(seal.previous) !== prev) {
     throw new RefusedError('bad-chain', 'The header of a block does not agree with its seal.')
