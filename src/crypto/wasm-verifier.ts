@@ -120,7 +120,7 @@ export class WasmVerifier {
   }
 }
 
-/** One character for each byte. */
+/** One character for each byte. Spreading the bytes would take half as long as expanding their key. */
 function textOf(bytes: Uint8Array): string {
-  return String.fromCharCode(...bytes)
+  return Reflect.apply(String.fromCharCode, undefined, bytes)
 }

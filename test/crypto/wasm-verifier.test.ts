@@ -3,7 +3,8 @@ import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { fastSuite, selfTest, wasmVerifier } from '../../node/crypto/fast-suite.ts'
 import { opensslSuite } from '../../node/crypto/openssl.ts'
-import { toHex } from '../../src/bytes.ts'
+import { toHex, u64 } from '../../src/bytes.ts'
+import { sha256 } from '../../src/crypto/hash.ts'
 import { nobleSuite } from '../../src/crypto/noble.ts'
 import { EXPANDED_KEYS_MAX } from '../../src/crypto/wasm-verifier.ts'
 import type { InvariantError } from '../../src/errors.ts'
@@ -32,10 +33,7 @@ describe('ML-DSA by WebAssembly', () => {
     const verifier = wasmVerifier()
     const signers = await Promise.all(
       Array.from({ length: EXPANDED_KEYS_MAX + 20 }, async (_, i) => {
-        const { publicKey, sign } = opensslSuite.signer(
-          'ML-DSA-44',
-          SEED.map((byte) => byte + i),
-        )
+        const { publicKey, sign } = opensslSuite.signer('ML-DSA-44', sha256(u64(i)))
         return { publicKey, signature: await sign(MESSAGE) }
       }),
     )
