@@ -12,6 +12,7 @@ import { besideAims } from './bench/aims.ts'
 import { auditRate } from './bench/audit-rate.ts'
 import type { Bench } from './bench/bench.ts'
 import { measureEtcd, measureGoRival, measureHypercoreHere, measureLimits } from './bench/beside.ts'
+import { measureBrowserProofs } from './bench/browser-proofs.ts'
 import { measureBuildSteps } from './bench/build-step.ts'
 import { closedLoopOf, measureClosedLoops } from './bench/closed-loops.ts'
 import { BenchCluster } from './bench/cluster.ts'
@@ -134,8 +135,10 @@ function figuresIn(found: readonly Findings[]): Figures {
 
 async function proofs({ cluster, line, limitPerS }: Bench): Promise<Findings> {
   line.update('proofs …')
-  const { proveMs, verifyMs, verifyPortableMs, bundleBytes, treeSize } = await measureProofs(cluster.urls[1]!)
+  const { proveMs, verifyMs, bundles, bundleBytes, treeSize } = await measureProofs(cluster.urls[1]!)
   line.done(`a proof takes ${round(proveMs.p50, 2)} ms, its verification ${round(verifyMs.p50, 2)} ms`)
+  line.update('proofs in Chromium …')
+  const inBrowser = await measureBrowserProofs(bundles)
   line.update('auditing the whole ledger …')
   const { signatures, perS } = await auditRate(cluster.urls[1]!, cluster.devnet.policyPath)
   line.done(`qat audit verifies ${round(perS)} signatures a second`)
@@ -144,7 +147,7 @@ async function proofs({ cluster, line, limitPerS }: Bench): Promise<Findings> {
       proveP50Ms: round(proveMs.p50, 2),
       proveP99Ms: round(proveMs.p99, 2),
       verifyBundleMs: round(verifyMs.p50, 2),
-      verifyBundlePortableMs: round(verifyPortableMs.p50, 1),
+      ...inBrowser,
       bundleBytes: bundleBytes.p50,
       treeSize,
       auditSignatures: signatures,

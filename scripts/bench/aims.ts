@@ -26,6 +26,8 @@ const AIMS: readonly Aim[] = [
   ['throughput of a link ÷ plain Noise', '≥ 1', 'linkMiBPerS', 'noiseMiBPerS', 'linkShareOfNoise'],
   ['proof under load, p50 ms', '≤ 1', 'loadedProveP50Ms'],
   ['proof under load, p99 ms', '≤ 5', 'loadedProveP99Ms'],
+  ['a proof verified in Chromium by WebCrypto, ms', '≤ 5', 'browserWebCryptoMs'],
+  ['a proof verified in Chromium by WebAssembly, ms', '≤ 5', 'browserWasmMs'],
   ['peak memory of a node, MiB', '≤ 250', 'rssMaxMiB'],
   ['delay of the event loop under load, p99 ms', '≤ 30', 'loopDelayP99Ms'],
   ['disk bytes for an entry, all nodes', '≤ 25,000', 'diskBytesPerEntry'],

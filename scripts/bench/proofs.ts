@@ -1,7 +1,6 @@
 /** Measures proofs of entries all over the tree, as a client requests them, and their offline verification. */
 import { opensslSuite } from '../../node/crypto/openssl.ts'
 import { type Client, createClient } from '../../node/rpc/client.ts'
-import { nobleSuite } from '../../src/crypto/noble.ts'
 import { PAYLOAD_TYPES } from '../../src/ledger/payload-types.ts'
 import { type BundleTexts, bundleFromTexts } from '../../src/light/bundle.ts'
 import { verifyBundle } from '../../src/light/verify.ts'
@@ -18,8 +17,7 @@ const WARM_UP = 20
 export interface ProofResult {
   readonly proveMs: Spread
   readonly verifyMs: Spread
-  /** With the JavaScript implementation that browsers run, in the same engine as Chromium's. */
-  readonly verifyPortableMs: Spread
+  readonly bundles: readonly BundleTexts[]
   /** Size of entry and proof for an entry of the workload SINGLE, without the policy, which is the same for all. */
   readonly bundleBytes: Spread
   readonly treeSize: number
@@ -32,7 +30,7 @@ export async function measureProofs(rpc: string): Promise<ProofResult> {
   const { size } = (await client.call('checkpoint.get')) as { size: number }
   const proveMs: number[] = []
   const verifyMs: number[] = []
-  const verifyPortableMs: number[] = []
+  const bundles: BundleTexts[] = []
   const bytes: number[] = []
   for (let i = -WARM_UP; i < PROOFS; i++) {
     const found = await entryNear(client, ((i + WARM_UP) * STRIDE) % size)
@@ -47,19 +45,17 @@ export async function measureProofs(rpc: string): Promise<ProofResult> {
     const verdict = await verifyBundle(opensslSuite, bundle)
     const verifiedMs = performance.now()
     if (!verdict.ok) throw new Error(`a proof was refused: ${verdict.reason}`)
-    await verifyBundle(nobleSuite, bundle)
-    const portableMs = performance.now()
     if (i < 0) continue
     proveMs.push(provedMs - startMs)
     verifyMs.push(verifiedMs - beganMs)
-    verifyPortableMs.push(portableMs - verifiedMs)
+    bundles.push(files)
     if (isSingle(found)) bytes.push(bundle.entry.length + bundle.proof.length)
   }
   connection.close()
   return {
     proveMs: spread(proveMs),
     verifyMs: spread(verifyMs),
-    verifyPortableMs: spread(verifyPortableMs),
+    bundles,
     bundleBytes: spread(bytes),
     treeSize: size,
   }
