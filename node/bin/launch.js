@@ -19,7 +19,7 @@ const CACHE = fileURLToPath(new URL('../../node_modules/.cache/qat', import.meta
 
 /** Calls `run` on a Node that is new enough. `args` is the command line after `node`. */
 export function launch(args, run) {
-  // Signatures are verified on libuv's thread pool, which reads its size once, at its first use.
+  // The disk, signing and OpenSSL's verification share libuv's thread pool, which reads its size once, at its first use.
   // In the sandbox of our systemd unit, os.cpus() is empty. Only old versions of Node lack the other function.
   const cores = os.availableParallelism ? os.availableParallelism() : os.cpus().length
   process.env.UV_THREADPOOL_SIZE = process.env.UV_THREADPOOL_SIZE || String(Math.max(4, cores))

@@ -1,9 +1,9 @@
 /**
  * The interface to ML-DSA (FIPS 204, pure, with an empty context), and to Ed25519 for hybrid certificates.
  *
- * Three implementations pass the same tests: `noble.ts` (for browsers, and to check the others),
- * `node/crypto/openssl.ts` (OpenSSL, off the main thread), and a cheap substitute for simulations. The interface is
- * asynchronous because the fast implementations are.
+ * All implementations pass the same tests: `noble.ts` (in JavaScript), `node/crypto/openssl.ts` (off the main thread), the
+ * WebAssembly of `wasm-verifier.ts`, a browser's WebCrypto, and a cheap substitute for simulations. The interface is
+ * asynchronous because some of them are.
  */
 import { FormatError } from '../errors.ts'
 
