@@ -9,7 +9,7 @@ import type { JsonObject } from '../../src/json.ts'
 import type { Evidence } from '../../src/ledger/evidence.ts'
 import { verifyGenesis } from '../../src/ledger/genesis.ts'
 import type { NodeMember } from '../../src/ledger/member.ts'
-import { fastSuite, selfTest, wasmVerifier } from '../crypto/fast-suite.ts'
+import { openSuite } from '../crypto/fast-suite.ts'
 import { useNativeCode } from '../crypto/native.ts'
 import { opensslSuite } from '../crypto/openssl.ts'
 import { verifyQueue } from '../crypto/verify-queue.ts'
@@ -143,7 +143,7 @@ async function startOnce(
   checkConfig(dir, () => file.check(settings))
   await verifyGenesis(opensslSuite, genesis)
   const { name, peers = [] } = config
-  const { logLevel = 'info', verifier = 'wasm' } = { ...config, ...options }
+  const { logLevel = 'info', verifier } = { ...config, ...options }
   const logger = createLogger(name, logLevel)
   const meters = createMeters({ node: name, ledger: genesis.parameters.ledger })
   const closers: (() => Promise<void>)[] = []
@@ -176,9 +176,7 @@ async function startOnce(
     await stop()
     options.onFatal?.(error)
   }
-  const wasm = verifier === 'wasm' ? wasmVerifier() : undefined
-  if (wasm) await selfTest(wasm)
-  const suite = wasm ? fastSuite({ verifier: wasm, onFault: (error) => void onFatal(error) }) : opensslSuite
+  const suite = await openSuite(verifier, { onFault: (error) => void onFatal(error) })
   const onEvidence = async (accusation: Accusation) => {
     const { evidence, accused, hash } = accusation
     const found = { accused, kind: evidence.kind, hash }

@@ -6,7 +6,7 @@ import { readFileSync } from 'node:fs'
 import { toHex } from '../../src/bytes.ts'
 import { ML_DSA, type MlDsaAlg, type SignatureSuite } from '../../src/crypto/suite.ts'
 import { WasmVerifier } from '../../src/crypto/wasm-verifier.ts'
-import { InvariantError } from '../../src/errors.ts'
+import { errorMessage, InvariantError } from '../../src/errors.ts'
 import { opensslSuite } from './openssl.ts'
 
 /** `npm run build:wasm` writes it to dist/. This file runs as TypeScript, or compiled from dist/node/crypto/. */
@@ -15,18 +15,39 @@ const FILE = new URL(
   import.meta.url,
 )
 const REPEATED = 1_000
-const REMEDY = 'Start the node with --verifier openssl, and report this.'
+const WAY_OUT = 'QAT_VERIFIER=openssl in the environment does without this verifier.'
+const REMEDY = `Please report this. ${WAY_OUT}`
 
 let module: WebAssembly.Module | undefined
 
+/** Throws InvariantError if its file is missing or damaged, or this processor cannot run it. */
 export function wasmVerifier(): WasmVerifier {
-  module ??= new WebAssembly.Module(readFileSync(FILE))
-  return new WasmVerifier(module)
+  try {
+    module ??= new WebAssembly.Module(readFileSync(FILE))
+    return new WasmVerifier(module)
+  } catch (error) {
+    const remedy = `Install qat again ("npm ci", with its scripts). ${WAY_OUT}`
+    throw new InvariantError(`The verifier of ML-DSA cannot be loaded: ${errorMessage(error)}. ${remedy}`)
+  }
+}
+
+/**
+ * The suite for the setting `verifier`: `judge` alone if that is "openssl", and otherwise the WebAssembly, once it has passed its
+ * self-test. Throws InvariantError.
+ */
+export async function openSuite(
+  setting: string | undefined,
+  parts: Omit<FastSuiteParts, 'verifier'>,
+): Promise<SignatureSuite> {
+  if (setting === 'openssl') return parts.judge ?? opensslSuite
+  const verifier = wasmVerifier()
+  await selfTest(verifier)
+  return fastSuite({ ...parts, verifier })
 }
 
 /**
  * Throws InvariantError unless the verifier accepts a signature of OpenSSL, and refuses it for another message, with each
- * parameter set. A node calls this at its start: the verifier was compiled when it was installed.
+ * parameter set. The verifier was compiled when it was installed, so no test of ours has seen it.
  */
 export async function selfTest(verifier: Pick<WasmVerifier, 'verify'>): Promise<void> {
   const [message, other] = [Uint8Array.of(1), Uint8Array.of(2)]

@@ -2,7 +2,7 @@
 import { parentPort, workerData } from 'node:worker_threads'
 import { invariant } from '../../src/errors.ts'
 import { readGenesis } from '../../src/ledger/genesis.ts'
-import { fastSuite } from '../crypto/fast-suite.ts'
+import { openSuite } from '../crypto/fast-suite.ts'
 import { useNativeCode } from '../crypto/native.ts'
 import { opensslInThread } from '../crypto/openssl.ts'
 import type { Answer, Question } from '../platform/thread-pool.ts'
@@ -13,7 +13,8 @@ invariant(parentPort, 'This module is the inside of a thread.')
 const port = parentPort
 useNativeCode()
 const { genesis, withRecords } = workerData as ThreadData
-const inspector = new BlockInspector(fastSuite({ judge: opensslInThread }), readGenesis(genesis), withRecords)
+const suite = await openSuite(process.env.QAT_VERIFIER, { judge: opensslInThread })
+const inspector = new BlockInspector(suite, readGenesis(genesis), withRecords)
 
 port.on('message', async ({ number, question }: Question<InspectorQuestion>) => {
   if ('change' in question) inspector.change(question.change)

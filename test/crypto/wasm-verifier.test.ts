@@ -1,7 +1,7 @@
 /** The WebAssembly verifier of ML-DSA, and its supervision by OpenSSL. */
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
-import { fastSuite, selfTest, wasmVerifier } from '../../node/crypto/fast-suite.ts'
+import { fastSuite, openSuite, selfTest, wasmVerifier } from '../../node/crypto/fast-suite.ts'
 import { opensslSuite } from '../../node/crypto/openssl.ts'
 import { toHex, u64 } from '../../src/bytes.ts'
 import { sha256 } from '../../src/crypto/hash.ts'
@@ -98,6 +98,11 @@ describe('the suite of a node', () => {
     const signature = await signer.sign(MESSAGE)
     for (let i = 0; i < 2_001; i++) assert.ok(await suite.verify(signer.publicKey, MESSAGE, signature))
     assert.equal(repeated, 3)
+  })
+
+  it('is OpenSSL alone if the setting says so', async () => {
+    assert.equal(await openSuite('openssl', {}), opensslSuite)
+    assert.notEqual(await openSuite(undefined, {}), opensslSuite)
   })
 
   it('lets no verifier start that accepts everything, or nothing of one parameter set', async () => {

@@ -70,6 +70,7 @@ Try it on one machine:
 
 Environment: QAT_RPC and QAT_TOKEN replace --rpc and --token; QAT_PASSPHRASE protects and opens private
 keys, as does the passphrase in the file that QAT_PASSPHRASE_FILE names; QAT_DEBUG=1 adds stack traces to errors.
+With QAT_VERIFIER=openssl, start, audit and fsck verify signatures by OpenSSL alone, which is slower.
 Calls to other machines use the proxies in HTTPS_PROXY and HTTP_PROXY, except for hosts in NO_PROXY (Node 24.14
 or newer).
 `
