@@ -10,10 +10,9 @@ import { closeSync, openSync, readSync } from 'node:fs'
 import { open, readdir, readFile, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { utf8 } from '../../src/bytes.ts'
-import { systemClock } from '../platform/clock.ts'
 import { makeFolder, syncFolder, writeDurably } from '../platform/durable-file.ts'
 import { systemCode } from '../platform/system-code.ts'
-import { QuickReads } from './quick-reads.ts'
+import { quickReads } from './quick-reads.ts'
 
 /** The name of the folder inside a store. */
 export const BLOCKS_FOLDER = 'blocks'
@@ -25,7 +24,6 @@ const FILE = /^\d+\/(\d+)-[0-9a-f]{16}$/
 export class BlockFiles {
   readonly #folder: string
   readonly #shardFiles: number
-  readonly #quick = new QuickReads(systemClock)
   #shard = 0
   /** The number of files that the newest shard has got. */
   #taken = 0
@@ -87,7 +85,7 @@ export class BlockFiles {
     const path = join(this.#folder, name)
     const bytes = new Uint8Array(end - start)
     const read = async () =>
-      this.#quick.read(
+      quickReads.read(
         () => fillNow(bytes, path, start),
         () => fill(bytes, path, start),
       )

@@ -22,7 +22,9 @@ export interface BlockPiece {
 }
 
 export interface Kv {
+  /** May resolve in the same turn of the event loop (quick-reads.ts). */
   get(key: Uint8Array): Promise<Uint8Array | undefined>
+  /** No snapshot: a batch that is written meanwhile may show in some of the values only. */
   getMany(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]>
   /**
    * Like `get` for a block, but gives only the leaf at `place` if the block is in a file. Absent where no block is.

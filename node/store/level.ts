@@ -3,11 +3,10 @@
 import { statfs } from 'node:fs/promises'
 import { ClassicLevel } from 'classic-level'
 import { errorMessage } from '../../src/errors.ts'
-import { systemClock } from '../platform/clock.ts'
 import { systemCode } from '../platform/system-code.ts'
 import type { Kv, KvWrite } from './kv.ts'
 import { forgetStopped, hasStore, noteStopped, refuseDamagedFiles } from './level-files.ts'
-import { QuickReads } from './quick-reads.ts'
+import { quickReads } from './quick-reads.ts'
 import { damaged, StoreError } from './store-error.ts'
 
 export interface LevelOptions {
@@ -51,16 +50,18 @@ export async function openLevel(folder: string, options: LevelOptions = {}): Pro
   let ready: Promise<void> = Promise.resolve()
   const read = <T>(operation: () => T | Promise<T>): Promise<T> =>
     ready.then(operation).catch((error: unknown) => Promise.reject(ioError(error)))
-  const quick = new QuickReads(systemClock)
+  const get = (key: Uint8Array) =>
+    read(() =>
+      quickReads.read(
+        () => level.getSync(outsideHeap(key)),
+        () => level.get(key),
+      ),
+    )
   const getMany = (keys: readonly Uint8Array[]) =>
-    read(() => {
-      const later = () => level.getMany([...keys])
-      if (keys.length > QUICK_KEYS_MAX) return later()
-      return quick.read(() => keys.map((key) => level.getSync(outsideHeap(key))), later)
-    })
+    keys.length > QUICK_KEYS_MAX ? read(() => level.getMany([...keys])) : Promise.all(keys.map(get))
 
   return {
-    get: async (key) => (await getMany([key]))[0],
+    get,
     getMany,
     findFirst: (keys) =>
       read(async () => {

@@ -4,9 +4,9 @@
  * a dozen reads in a row.
  *
  * Each turn has a budget of time. Reads beyond it go to the pool. So a long walk through the store lets other work in, and a
- * slow disk delays a turn by one read.
+ * slow disk delays a turn by one read. A disk that hangs stops the whole node, and the others take it for dead.
  */
-import type { Clock } from '../platform/clock.ts'
+import { type Clock, systemClock } from '../platform/clock.ts'
 
 const TURN_MS = 2
 /** What a read counts at least. Its caller works on the result, too. */
@@ -36,3 +36,6 @@ export class QuickReads {
     this.#spentMs = 0
   }
 }
+
+/** All stores of a thread share its event loop, and so its budget. */
+export const quickReads = new QuickReads(systemClock)

@@ -70,7 +70,7 @@ describe('a store with large blocks', function () {
     }
   }
 
-  it('reads a leaf and its path without waiting for the event loop, and lets it turn during a long walk', async () => {
+  it('reads a leaf of a block that it has found before, and its path, without waiting for the event loop, and lets it turn during a long walk', async () => {
     await inStore(async ({ chain, tree, tip }) => {
       const isInOneTurn = async (work: () => Promise<unknown>) => {
         await setImmediate()

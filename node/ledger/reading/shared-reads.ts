@@ -4,11 +4,14 @@
  */
 import type { FeedSource } from '../../kernel/feed.ts'
 import { type Clock, nextTurn } from '../../platform/clock.ts'
+import { Pacer } from '../../platform/pacer.ts'
 import { RecentReads } from '../../platform/recent-reads.ts'
 import type { LedgerReader } from './reader.ts'
 
 /** Items of each kind to keep: typically 6 kB each, and about 90 kB at most. */
 const ITEMS_MAX = 256
+/** Of items that are not kept. Most of them come from a block in memory. */
+const READS_PER_TURN = 32
 
 export interface SharedReadsPorts {
   /** Returns the present reader. */
@@ -42,9 +45,10 @@ function share<T>(
   clock: Pick<Clock, 'soon'>,
 ): (key: number) => Promise<T> {
   const recent = new RecentReads(ITEMS_MAX, read)
+  const pacer = new Pacer(clock, READS_PER_TURN)
   return async (key) => {
     // Followers that never wait for the disk would go through whole blocks while submissions wait.
-    if (recent.has(key)) await nextTurn(clock)
+    await (recent.has(key) ? nextTurn(clock) : pacer.turn())
     return recent.get(key)
   }
 }
