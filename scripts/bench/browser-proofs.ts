@@ -8,10 +8,10 @@ import type { Figures } from './result.ts'
 const FIGURES = { webcrypto: 'browserWebCryptoMs', wasm: 'browserWasmMs', noble: 'browserNobleMs' } as const
 const BUNDLES = 50
 
-/** The median for a bundle, with all of its signatures. Null without Chromium, or if it lacks a verifier. */
+/** The median for a bundle, with all of its signatures. Null if Chromium does not start, or if it lacks a verifier. */
 export async function measureBrowserProofs(bundles: readonly BundleTexts[]): Promise<Figures> {
   const figures: Record<string, number | null> = {}
-  const browser = await launchChromium()
+  const browser = await launchChromium().catch(() => undefined)
   try {
     for (const name of Object.keys(FIGURES) as (keyof typeof FIGURES)[]) {
       const call = browser && (await openVerifiers(browser))

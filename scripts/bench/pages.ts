@@ -40,9 +40,9 @@ export async function measurePages(bench: Bench, seconds: number): Promise<Findi
   }
 }
 
-/** Null without Chromium. */
+/** Null if Chromium does not start. */
 async function loadOf(url: string) {
-  const browser = await launchChromium()
+  const browser = await launchChromium().catch(() => undefined)
   if (!browser) return { pageKB: null, pagePaintMs: null, pageVerifiedMs: null }
   const page = await browser.newPage()
   let bytes = 0

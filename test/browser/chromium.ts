@@ -18,7 +18,7 @@ const FLAGS = [
 export async function launchChromium(): Promise<Browser | undefined> {
   const playwright = await import('playwright-core').catch(() => undefined)
   if (!playwright || !existsSync(CHROMIUM)) {
-    console.log(`    skipped: it takes playwright-core, and Chromium at ${CHROMIUM} (or $CHROMIUM)`)
+    console.error(`    skipped: it takes playwright-core, and Chromium at ${CHROMIUM} (or $CHROMIUM)`)
     return undefined
   }
   // Chromium's sandbox refuses to run as root, as which containers often run.

@@ -6,6 +6,7 @@ import { toBase64 } from '../../src/bytes.ts'
 import type { SignatureSuite } from '../../src/crypto/suite.ts'
 import { describeSigned, mutations } from '../crypto/mutations.ts'
 import { ALGS, flipped, SEED, testSignatureSuite } from '../crypto/suite.compliance.ts'
+import { testWycheproof } from '../support/wycheproof.ts'
 import { launchChromium } from './chromium.ts'
 import { type Call, openVerifiers, VERIFIER_NAMES } from './verifiers.ts'
 import type { VerifierName } from './verifiers-page.ts'
@@ -36,6 +37,12 @@ describe('ML-DSA in Chromium', function () {
       })
 
       testSignatureSuite({ ...opensslSuite, verify: verifyBy(name) }, opensslSuite)
+
+      testWycheproof(async (cases) => {
+        for (const each of cases.filter(({ context }) => context.length === 0)) {
+          assert.equal(await verifyBy(name)(...each.given), each.isValid, each.name)
+        }
+      })
 
       it('says what OpenSSL says of signatures with small changes', async () => {
         for (const alg of ALGS) {
