@@ -105,7 +105,7 @@ export const opensslInThread: SignatureSuite = {
 
 /**
  * SHA-256 in one native call. The digest comes as a text, because a Buffer takes twice as long: its memory is outside of V8's
- * heap. A text cannot be zeroed, so derive no keys with this.
+ * heap.
  */
 export function sha256(bytes: Uint8Array): Uint8Array {
   const text = hash('sha256', bytes, 'binary')

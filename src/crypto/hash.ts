@@ -15,6 +15,7 @@ let current: Hash = noble
  */
 const buffer = new Uint8Array(8_192)
 
+/** Derive no keys with this: a copy of the digest may stay in memory. */
 export function sha256(...parts: readonly Uint8Array[]): Uint8Array {
   if (parts.length === 1) return current(parts[0]!)
   let length = 0

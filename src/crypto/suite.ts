@@ -1,7 +1,7 @@
 /**
  * The interface to ML-DSA (FIPS 204, pure, with an empty context), and to Ed25519 for hybrid certificates.
  *
- * All implementations pass the same tests: `noble.ts` (in JavaScript), `node/crypto/openssl.ts` (off the main thread), the
+ * The implementations are `noble.ts` (in JavaScript), `node/crypto/openssl.ts` (off the main thread), the
  * WebAssembly of `wasm-verifier.ts`, a browser's WebCrypto, and a cheap substitute for simulations. The interface is
  * asynchronous because some of them are.
  */
