@@ -35,6 +35,8 @@ export interface FeedSource {
   readonly finalSize: number
   /** Finds the block that holds a leaf. */
   blockOf(index: number): Promise<FeedBlock>
+  /** By the index of types: the first leaf in [from, to) with an event of exactly this type. */
+  firstOfType(type: string, from: number, to: number): Promise<number | undefined>
   entry(index: number): Promise<EntryView>
   block(height: number): Promise<BlockView>
   checkpoint(): Promise<CheckpointView>
@@ -100,6 +102,12 @@ export class Feed {
       if (next < end() && !wantsLeaves) next = end()
       else if (next < end()) {
         const block = await source.blockOf(next)
+        const skipped = await this.#skipBlocks(next, block, end(), wanted)
+        if (skipped) {
+          yield skipped
+          next = skipped.next
+          continue
+        }
         for await (const item of this.#blockFrom(next, block, wanted)) {
           if (signal.aborted) return
           yield item
@@ -110,6 +118,24 @@ export class Feed {
         yield { kind: 'checkpoint', checkpoint: await source.checkpoint(), next }
       } else await this.#waitForChange(signal)
     }
+  }
+
+  /**
+   * Skips old blocks that lack the wanted type, from leaf `from` of `block` on. Otherwise a follower that is new, or was
+   * restored with its node, would read every entry of the log. The last block before `end` is never skipped.
+   */
+  async #skipBlocks(
+    from: number,
+    block: FeedBlock,
+    end: number,
+    { kinds, type }: Wanted,
+  ): Promise<Skipped | undefined> {
+    // A pattern would need a search for each type that it stands for.
+    if (type === undefined || type.includes('*') || kinds.includes('block')) return undefined
+    if (block.size >= end || this.#types.get(block.height)) return undefined
+    const found = await this.#source.firstOfType(type, from, end)
+    const { firstIndex } = await this.#source.blockOf(found ?? end - 1)
+    return firstIndex > from ? { kind: 'skipped', count: SKIPPED_MAX, next: firstIndex } : undefined
   }
 
   /** The items of a block from leaf `from` on. */

@@ -130,7 +130,7 @@ export type FeedItem = { readonly next: number } & (
 
 /**
  * Reports that the filter has left out `count` more entries. So a follower that gets no item for long can still store a
- * recent cursor, and account for the reads.
+ * recent cursor, and account for the reads. A search that skips any number of old blocks counts as a few entries.
  */
 export interface Skipped {
   readonly kind: 'skipped'

@@ -149,6 +149,7 @@ export class LedgerNode implements LedgerService {
       get finalSize() {
         return finalSize()
       },
+      firstOfType: (...given) => reader().firstOfType(...given),
       ...sharedReads({ reader, finalSize, clock }),
     })
   }

@@ -13,6 +13,7 @@ import {
 } from '../../node/kernel/service.ts'
 import { canonicalJson } from '../../src/json.ts'
 import { envelopeToJson } from '../../src/ledger/dsse.ts'
+import { entryOf } from '../ledger/fixture.ts'
 import { ENTRY, EVENT } from '../rpc/fake-service.ts'
 
 /** A log of blocks; its views say where they stand, and nothing else. */
@@ -32,6 +33,13 @@ class Log implements FeedSource {
     const found = this.blocks.find(({ size }) => index < size)
     assert.ok(found, `leaf ${index} is not there yet`)
     return found
+  }
+
+  /** Leaves that have the wanted type. */
+  typed: number[] = []
+
+  async firstOfType(_type: string, from: number, to: number): Promise<number | undefined> {
+    return this.typed.find((index) => index >= from && index < to)
   }
 
   async entry(index: number): Promise<EntryView> {
@@ -114,6 +122,40 @@ describe('a feed', () => {
     assert.equal(log.reads, 2)
     grow(1, 'other', String(EVENT.type))
     assert.deepEqual(await follow.all(2), ['entry 42', 'block 2'])
+  })
+
+  it('finds a type among old blocks by the index, and misses no entry of it', async () => {
+    const blocks = fc.array(fc.array(fc.integer({ min: 0, max: 9 }), { maxLength: 4 }), {
+      minLength: 1,
+      maxLength: 30,
+    })
+    const other = envelopeToJson((await entryOf({ type: 'other' })).envelope)
+    await fc.assert(
+      fc.asyncProperty(blocks, fc.nat(), async (made, start) => {
+        const log = new Log()
+        log.entry = async (index) => {
+          log.reads++
+          return {
+            index,
+            entry: log.typed.includes(index) ? envelopeToJson(ENTRY.envelope) : other,
+          } as EntryView
+        }
+        for (const dice of [...made, [0]]) {
+          for (const [place, die] of dice.entries()) if (die === 0) log.typed.push(log.size + place)
+          log.grow(dice.length)
+        }
+        const from = start % (log.size - 1)
+        const wanted = log.typed.filter((index) => index >= from)
+        const follow = follower(log, { from, kinds: ['entry'], filter: { type: String(EVENT.type) } })
+        const found: number[] = []
+        while (found.at(-1) !== wanted.at(-1)) {
+          const item = await follow.next()
+          if (item?.kind === 'entry') found.push(item.entry.index!)
+        }
+        assert.deepEqual(found, wanted)
+        assert.ok(log.reads <= 4 * wanted.length, `${log.reads} reads`)
+      }),
+    )
   })
 
   it('tells of each entry, and then of the block that holds it', async () => {

@@ -37,6 +37,16 @@ describe('the reader', () => {
     return { found, pages, most }
   }
 
+  it('finds the first leaf of a type in a range', async () => {
+    const { firstIndex } = chain.blocks[2]!.block.seal
+    const first = (from: number, to: number, type = EVENT.type) => readerOf().firstOfType(type, from, to)
+    assert.equal(await first(firstIndex + 1, store.tip.size), firstIndex + 1)
+    // The leaf before a block is a seal.
+    assert.equal(await first(firstIndex - 1, store.tip.size), firstIndex)
+    assert.equal(await first(firstIndex - 1, firstIndex), undefined)
+    assert.equal(await first(0, store.tip.size, 'other'), undefined)
+  })
+
   it('ends a page after a limited amount of work, also an empty one, and misses nothing', async () => {
     const small = { bytesMax: 20_000, readBytesMax: 40_000 }
     for (const order of ['asc', 'desc'] as const) {

@@ -44,7 +44,7 @@ describe('shared reads', () => {
     }
     const { size } = store.tip
     const ports = { reader: () => counting, finalSize: () => finalSize, clock: systemClock }
-    return { size, finalSize: 0, ...sharedReads(ports) }
+    return { size, finalSize: 0, firstOfType: () => assert.fail(), ...sharedReads(ports) }
   }
 
   async function follow(feed: Feed, from: number): Promise<FeedItem[]> {

@@ -85,6 +85,7 @@ describe('the hub of subscriptions', () => {
         return log.size
       },
       blockOf: async (index) => ({ height: index, firstIndex: index, size: index + 1 }),
+      firstOfType: () => assert.fail(),
       async block(height) {
         await reading.promise
         return { ...BLOCK, height }

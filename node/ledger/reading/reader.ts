@@ -120,6 +120,14 @@ export class LedgerReader {
     return facts
   }
 
+  /** The first leaf in [from, to) with an event of exactly this type. Pruned entries have none. */
+  async firstOfType(type: string, from: number, to: number): Promise<number | undefined> {
+    for await (const { leaves } of this.#store.leaves.search({ type }, { from, to, reverse: false })) {
+      if (leaves.length > 0) return leaves[0]
+    }
+    return undefined
+  }
+
   async entryAt(index: number): Promise<EntryView> {
     const facts = await this.place(index)
     const leaf = await readLeaf(this.#store, index)
