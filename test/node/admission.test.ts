@@ -47,6 +47,25 @@ function refused(verdict: EntryVerdict, code: string, facts?: object): void {
   if (facts) assert.deepEqual(verdict.error.facts, facts)
 }
 
+describe('two entries with the same event that are verified at the same time', () => {
+  it('do not both get into the pool', async () => {
+    const entries = await Promise.all([entryOf({ data: 1 }), entryOf({ data: 2 })])
+    const pool = new Pool()
+    const store = {
+      state: genesisState(await exampleGenesis()),
+      tip: { height: 0 },
+      leaves: { recorded: async () => ({ leaf: undefined, event: undefined }) },
+    }
+    const admission = admissionOver(store, pool, { verify: async () => true })
+    const verdicts = await Promise.all(
+      entries.map((entry, i) =>
+        admission.admit(entry, false, { name: 'ci', connection: `${i}`, known: true }),
+      ),
+    )
+    assert.deepEqual([verdicts.map(({ outcome }) => outcome), pool.size], [['admitted', 'conflict'], 1])
+  })
+})
+
 describe('an entry whose block is applied while its signature is verified', () => {
   it('is reported as known, and does not stay pending', async () => {
     const entry = await entryOf()

@@ -133,6 +133,10 @@ export class Admission {
       const now = judgeEntry(this.#store.state, entry)
       if (now.rejection) return now.rejection
     }
+    // Another admission may have ended during the last await. There must be none between these checks and `add`.
+    if (this.#pool.get(entry.id)) return { outcome: 'known' }
+    const rival = this.#findInPool(entry)
+    if (rival) return compareEvents(entry, rival)
     if (!hasRoom()) throw overloaded()
     this.#pool.add(entry, known)
     return { outcome: 'admitted' }
