@@ -39,7 +39,8 @@ describe('the reader', () => {
 
   it('finds the first leaf of a type in a range', async () => {
     const { firstIndex } = chain.blocks[2]!.block.seal
-    const first = (from: number, to: number, type = EVENT.type) => readerOf().firstOfType(type, from, to)
+    const first = (from: number, to: number, type: string = EVENT.type) =>
+      readerOf().firstOfType(type, from, to)
     assert.equal(await first(firstIndex + 1, store.tip.size), firstIndex + 1)
     // The leaf before a block is a seal.
     assert.equal(await first(firstIndex - 1, store.tip.size), firstIndex)
