@@ -10,7 +10,7 @@ import { assertReplays } from './replays.ts'
 const SEEDS = 4
 const LIARS_SEEDS = 2
 /** One with which the admins give every validator an Ed25519 key. */
-const HYBRID_SEED = 3
+const HYBRID_SEED = 2
 /** How the ledgers came to be hybrid that were so in the end. */
 const hybrids = new Set<string | undefined>()
 /** Most suites wait more than they work: the seeds run beside them on a thread of their own, from the start. */
