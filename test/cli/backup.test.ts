@@ -55,7 +55,11 @@ describe('qat backup and restore', function () {
 
   it('let the node read the logs of other systems again, because the ledger may have lost events', async () => {
     const running = await startNode(node(), { logLevel: 'silent' })
-    await until(() => running.status().finalSize > 0)
+    // The genesis may be certified before the first block, and a backup needs a block.
+    await until(() => {
+      const { height, size, finalSize } = running.status()
+      return height > 0 && finalSize === size
+    })
     await running.stop()
     const made = await qat(['backup', '--dir', node(), '--out', path('whole')])
     assert.equal(made.code, 0, made.stderr)

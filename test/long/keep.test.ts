@@ -200,6 +200,7 @@ describe('qat backup, restore and fsck', function () {
     assert.match(found.stdout, /What it means: .*\n +What to do: +--repair/)
     const started = await qat(['start', '--dir', dir, '--json'])
     assert.deepEqual([started.code, started.errorCode()], [4, 'store-damaged'])
+    const finalBefore = cluster.running('alpha').status().finalSize
     const repaired = await qat([
       'fsck',
       dir,
@@ -218,6 +219,8 @@ describe('qat backup, restore and fsck', function () {
     const after = await qat(['fsck', dir, '--json'])
     const [report] = after.json()
     assert.deepEqual([after.code, report!.sound, report!.recovering], [0, true, true])
-    assert.equal(report!.size, cluster.running('alpha').status().finalSize)
+    // The others go on meanwhile: they record that delta is away.
+    const size = Number(report!.size)
+    assert.ok(finalBefore <= size && size <= cluster.running('alpha').status().finalSize, `${size} leaves`)
   })
 })

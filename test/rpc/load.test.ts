@@ -5,6 +5,7 @@ import { Load } from '../../node/rpc/load.ts'
 
 const LIMITS = {
   ...RPC_LIMITS.load,
+  turns: { ...RPC_LIMITS.load.turns, atOnce: 2 },
   costPerSecond: 1_000_000,
   costBurst: 100_000,
   heldBytesMax: 100_000,

@@ -266,7 +266,10 @@ describe('the audit of acknowledged entries', () => {
   })
 
   it('refuses an invalid proof', async () => {
-    const bundle = { 'entry.query': { entries: [] }, 'entry.prove': { entry: '{}', proof: 'none' } }
+    const bundle = {
+      'entry.query': { entries: [] },
+      'entry.prove': { entry: '{}', proof: 'none', policy: '' },
+    }
     const { lost, unproved, proved } = await auditing(bundle)
     assert.deepEqual({ lost, unproved, proved }, { lost: 0, unproved: 1, proved: 0 })
   })

@@ -181,8 +181,8 @@ export const MUTANTS: readonly Mutant[] = [
   {
     why: 'does not look for events already recorded when it admits an entry',
     file: 'node/ledger/intake/admission.ts',
-    find: 'if (recorded.event === undefined) return undefined',
-    replace: 'if (recorded.event !== null) return undefined',
+    find: 'if (pooled || recorded.event === undefined) return pooled',
+    replace: 'if (recorded.event !== null) return pooled',
   },
   {
     why: 'calls an entry final as soon as it is ordered',

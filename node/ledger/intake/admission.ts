@@ -134,9 +134,8 @@ export class Admission {
       if (now.rejection) return now.rejection
     }
     // Another admission may have ended during the last await. There must be none between these checks and `add`.
-    if (this.#pool.get(entry.id)) return { outcome: 'known' }
-    const rival = this.#findInPool(entry)
-    if (rival) return compareEvents(entry, rival)
+    const pooled = this.#judgeByPool(entry)
+    if (pooled) return pooled
     if (!hasRoom()) throw overloaded()
     this.#pool.add(entry, known)
     return { outcome: 'admitted' }
@@ -218,12 +217,17 @@ export class Admission {
       height = this.#store.tip.height
       recorded = await this.#store.leaves.recorded(entry)
     }
-    if (this.#pool.get(entry.id)) return { outcome: 'known' }
     if (recorded.leaf !== undefined) return { outcome: 'known' }
-    const rival = this.#findInPool(entry)
-    if (rival) return compareEvents(entry, rival)
-    if (recorded.event === undefined) return undefined
+    const pooled = this.#judgeByPool(entry)
+    if (pooled || recorded.event === undefined) return pooled
     return compareEvents(entry, await this.#compared.get(recorded.event), recorded.event)
+  }
+
+  /** The verdict on an entry if the pool has the same leaf or one of the same CloudEvents. */
+  #judgeByPool(entry: Entry): EntryVerdict | undefined {
+    if (this.#pool.get(entry.id)) return { outcome: 'known' }
+    const rival = this.#findInPool(entry)
+    return rival && compareEvents(entry, rival)
   }
 
   #findInPool(entry: Entry): Entry | undefined {
