@@ -81,7 +81,7 @@ export function createQkdNoise(
     signal: AbortSignal,
   ): Promise<SecuredConnection> => {
     const peerId = inner.remotePeer.toString()
-    const stream = new LinkStream(wire)
+    const stream = new LinkStream(wire, options.clock)
     const session = new LinkSession({
       ...options,
       role,
@@ -165,7 +165,7 @@ function readFrames(inner: MessageStream, session: LinkSession): void {
   const reader = new FrameReader()
   inner.addEventListener('message', ({ data }: StreamMessageEvent) => {
     try {
-      for (const frame of reader.read(data.subarray())) session.receive(frame.subarray(LENGTH_BYTES))
+      reader.read(data.subarray(), (frame) => session.receive(frame.subarray(LENGTH_BYTES)))
     } catch (error) {
       inner.abort(error instanceof Error ? error : new Error(String(error)))
     }

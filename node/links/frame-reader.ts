@@ -8,11 +8,13 @@ export class FrameReader {
   #parts: Uint8Array[] = []
   #bytes = 0
 
-  /** Takes the next bytes, and returns the frames that are whole now, with their length fields. */
-  read(chunk: Uint8Array): Uint8Array[] {
+  /**
+   * Takes the next bytes, and passes on the frames that are whole now, with their length fields. If `take` throws, no more
+   * are cut: 64 KiB of zeros are 32,768 frames.
+   */
+  read(chunk: Uint8Array, take: (frame: Uint8Array) => void): void {
     this.#parts.push(chunk)
     this.#bytes += chunk.length
-    const frames: Uint8Array[] = []
     while (this.#bytes >= LENGTH_BYTES) {
       // Joined at most twice for each frame: to read its length, and once all of it is there.
       if (this.#parts[0]!.length < LENGTH_BYTES) this.#join()
@@ -21,12 +23,11 @@ export class FrameReader {
       if (this.#bytes < length) break
       if (this.#parts[0]!.length < length) this.#join()
       const bytes = this.#parts[0]!
-      frames.push(bytes.subarray(0, length))
       this.#bytes -= length
       if (bytes.length > length) this.#parts[0] = bytes.subarray(length)
       else this.#parts.shift()
+      take(bytes.subarray(0, length))
     }
-    return frames
   }
 
   #join(): void {

@@ -1,5 +1,5 @@
 /**
- * The key agreement of a link, inside the Noise connection: once for the first keys, and again for each renewal.
+ * The key agreement of a link: once inside Noise for the first keys, and again in records for each renewal.
  *
  *     initiator (dialled)                     responder
  *      ├── hello: nonce, ML-KEM key ──────────▶│

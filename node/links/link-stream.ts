@@ -2,9 +2,11 @@
 import type { AbortOptions, StreamCloseEvent } from '@libp2p/interface'
 import { AbstractMessageStream } from '@libp2p/utils'
 import type { Uint8ArrayList } from 'uint8arraylist'
+import type { Clock } from '../platform/clock.ts'
 import { RECORD_CONTENT_MAX } from './records.ts'
 import type { LinkSession } from './session.ts'
 import type { Wire } from './wire.ts'
+import { YamuxGuard } from './yamux-guard.ts'
 import { YamuxRoom } from './yamux-room.ts'
 
 /**
@@ -16,16 +18,21 @@ const UNSENT_BYTES_MAX = 64 * 1024 * 1024
 
 export class LinkStream extends AbstractMessageStream {
   readonly #wire: Wire
+  readonly #clock: Pick<Clock, 'elapsed' | 'after'>
   readonly #room = new YamuxRoom()
+  readonly #guard = new YamuxGuard()
   #session: LinkSession | undefined
   #flushing = false
   /** Writes since the connection last took any. */
   #blockedWrites = 0
+  /** Until when the peer is not read, because it has sent too many frames. Undefined while it is read. */
+  #restsUntilMs: number | undefined
 
-  constructor(wire: Wire) {
+  constructor(wire: Wire, clock: Pick<Clock, 'elapsed' | 'after'>) {
     const { log, inactivityTimeout, maxReadBufferLength, direction } = wire.connection
     super({ log, inactivityTimeout, maxReadBufferLength, direction })
     this.#wire = wire
+    this.#clock = clock
   }
 
   /** Starts to read records. */
@@ -51,7 +58,15 @@ export class LinkStream extends AbstractMessageStream {
     this.#wire.connection.send(record)
   }
 
+  /** Takes the content of a record. Throws QkdError `record`. */
   deliver(content: Uint8Array): void {
+    const nowMs = this.#clock.elapsed()
+    const restMs = this.#guard.check(content, nowMs)
+    if (restMs > 0) {
+      const wasRead = this.#restsUntilMs === undefined
+      this.#restsUntilMs = nowMs + restMs
+      if (wasRead) this.#rest()
+    }
     this.onData(content)
   }
 
@@ -99,6 +114,20 @@ export class LinkStream extends AbstractMessageStream {
 
   override sendResume(): void {
     this.#wire.connection.resume()
+  }
+
+  /** Pauses the connection until the peer is within its rate again. TCP then slows the peer down. */
+  #rest(): void {
+    const { connection } = this.#wire
+    if (connection.readStatus === 'closing' || connection.readStatus === 'closed') return
+    const restMs = this.#restsUntilMs! - this.#clock.elapsed()
+    if (restMs > 0) {
+      connection.pause()
+      this.#clock.after(restMs, () => this.#rest())
+    } else {
+      this.#restsUntilMs = undefined
+      connection.resume()
+    }
   }
 
   #flush(): void {

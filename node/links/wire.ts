@@ -7,6 +7,7 @@ import type { AbortOptions, MessageStream, StreamCloseEvent, StreamMessageEvent 
 import { AbstractMessageStream } from '@libp2p/utils'
 import type { Uint8ArrayList } from 'uint8arraylist'
 import { FrameReader, LENGTH_BYTES } from './frame-reader.ts'
+import { QkdError } from './key-provider.ts'
 
 /**
  * How many frames come from the peer by way of Noise: one or two of the handshake `XX`, then those of the first key
@@ -33,14 +34,14 @@ export class Wire {
     this.noise = noise
     const reader = new FrameReader()
     let left: number = NOISE_FRAMES[role]
+    const take = (frame: Uint8Array) => {
+      if (left-- > 0) noise.onData(frame)
+      else if (this.#records) this.#records.receive(frame.subarray(LENGTH_BYTES))
+      else throw new QkdError('handshake', 'The peer sends messages without waiting for answers.')
+    }
     connection.addEventListener('message', ({ data }: StreamMessageEvent) => {
       try {
-        for (const frame of reader.read(data.subarray())) {
-          if (left > 0) {
-            left--
-            noise.onData(frame)
-          } else this.#records?.receive(frame.subarray(LENGTH_BYTES))
-        }
+        reader.read(data.subarray(), take)
       } catch (error) {
         if (this.#records) this.#records.ended(error)
         else connection.abort(error instanceof Error ? error : new Error(String(error)))

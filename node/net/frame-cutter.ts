@@ -26,7 +26,7 @@ export class FrameCutter {
 
   /**
    * Takes the next bytes. Returns the frames that are whole now, each in memory of its own and without its length. Returns
-   * undefined if a length is too large: the stream cannot be read any further then.
+   * undefined if a length is too large or has needless bytes: the stream cannot be read any further then.
    */
   cut(pieces: Iterable<Uint8Array>): Uint8Array[] | undefined {
     const frames: Uint8Array[] = []
@@ -46,11 +46,11 @@ export class FrameCutter {
     return frames
   }
 
-  /** Takes a byte of a length. False if the length is too large. */
+  /** Takes a byte of a length. False if the length is invalid. */
   #readLength(byte: number): boolean {
     this.#length |= (byte & 0x7f) << (7 * this.#lengthBytes++)
     if (byte >= 0x80) return this.#lengthBytes < LENGTH_BYTES_MAX
-    if (this.#length > FRAME_BYTES_MAX) return false
+    if (this.#length > FRAME_BYTES_MAX || (byte === 0 && this.#lengthBytes > 1)) return false
     this.#frame = new Uint8Array(this.#length)
     this.#filled = this.#length = this.#lengthBytes = 0
     return true

@@ -1,4 +1,4 @@
-/** Configures libp2p: TCP, QKD-keyed links inside Noise, yamux, gossipsub. Only members may connect. */
+/** Configures libp2p: TCP, QKD-keyed links, yamux, gossipsub. Only members may connect. */
 import { generateKeyPairFromSeed } from '@libp2p/crypto/keys'
 import { identify } from '@libp2p/identify'
 import type { MessageStream } from '@libp2p/interface'
@@ -8,6 +8,7 @@ import { yamux } from '@libp2p/yamux'
 import { createLibp2p } from 'libp2p'
 import { RULES } from '../../src/ledger/rules.ts'
 import type { QkdNoise } from '../links/encrypter.ts'
+import { DATA_BYTES_MAX } from '../links/yamux-guard.ts'
 import { VERSION } from '../platform/version.ts'
 import { hostOf } from './addresses.ts'
 import { agentOf } from './agent.ts'
@@ -48,7 +49,9 @@ export async function createHost(options: HostOptions) {
     addresses: { listen: [...options.listen] },
     transports: [tcp()],
     connectionEncrypters: [options.encrypter],
-    streamMuxers: [yamux({ keepAliveInterval: PING_MS })],
+    streamMuxers: [
+      yamux({ keepAliveInterval: PING_MS, streamOptions: { maxStreamWindowSize: DATA_BYTES_MAX } }),
+    ],
     connectionGater: {
       denyDialPeer: (peer) => !isMember(peer.toString()),
       denyInboundConnection: (connection) => {

@@ -132,9 +132,9 @@ async function encryptedSocket(): Promise<Echo> {
     const [opener, sealer, reader] = [new RecordOpener(keys()), new RecordSealer(keys()), new FrameReader()]
     socket.setNoDelay(true)
     socket.on('data', (data) => {
-      for (const frame of reader.read(data)) {
+      reader.read(data, (frame) => {
         socket.write(sealer.seal('data', opener.open(frame.subarray(LENGTH_BYTES)).content))
-      }
+      })
     })
   })
   await once(echoing.listen(0, '127.0.0.1'), 'listening')
@@ -144,10 +144,10 @@ async function encryptedSocket(): Promise<Echo> {
   const [opener, sealer, reader] = [new RecordOpener(keys()), new RecordSealer(keys()), new FrameReader()]
   let answered = () => {}
   socket.on('data', (data) => {
-    for (const frame of reader.read(data)) {
+    reader.read(data, (frame) => {
       opener.open(frame.subarray(LENGTH_BYTES))
       answered()
-    }
+    })
   })
   return {
     send: (message) => void socket.write(sealer.seal('data', message)),

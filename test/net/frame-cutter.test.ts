@@ -45,4 +45,8 @@ describe('frames in a stream', () => {
     assert.equal(cut(new Uint8Array(8).fill(0x80)), undefined)
     assert.deepEqual(cut(Uint8Array.of(0)), [new Uint8Array(0)])
   })
+
+  it('have one spelling of their length', () => {
+    assert.equal(new FrameCutter().cut([Uint8Array.of(0x81, 0, 7)]), undefined)
+  })
 })

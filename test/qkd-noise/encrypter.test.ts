@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { generateKeyPairFromSeed } from '@libp2p/crypto/keys'
-import type { Stream } from '@libp2p/interface'
+import type { MessageStream, Stream } from '@libp2p/interface'
 import { noise } from '@libp2p/noise'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { tcp } from '@libp2p/tcp'
@@ -11,7 +11,9 @@ import { createLibp2p } from 'libp2p'
 import { generateSeed } from '../../node/crypto/keyfile.ts'
 import { opensslSuite } from '../../node/crypto/openssl.ts'
 import { createQkdNoise, type QkdNoise } from '../../node/links/encrypter.ts'
+import { RECORD_CONTENT_MAX } from '../../node/links/records.ts'
 import { type LinkEvent, REKEY_LIMITS } from '../../node/links/session.ts'
+import { FRAMES_PER_SECOND } from '../../node/links/yamux-guard.ts'
 import { systemClock } from '../../node/platform/clock.ts'
 import { toHex } from '../../src/bytes.ts'
 import { until } from '../support/cluster.ts'
@@ -109,6 +111,40 @@ describe('libp2p nodes with QKD-keyed links', function () {
       await stop()
     }
   })
+
+  /** Runs `attack` with a link of mallory to alpha. It can put any bytes into the stream that yamux reads. */
+  async function withLink(attack: (send: (bytes: Uint8Array) => void, victim: QkdNoise) => Promise<void>) {
+    const { made, stop } = await nodes(['alpha', 'mallory'], new PairedKeys())
+    const [alpha, mallory] = [made[0]!, made[1]!]
+    try {
+      const connection = await mallory.libp2p.dial(alpha.libp2p.getMultiaddrs())
+      const { maConn } = (connection as unknown as { muxer: { maConn: MessageStream } }).muxer
+      await until(() => alpha.link.links().length === 1)
+      await attack((bytes) => void maConn.send(bytes), alpha.link)
+    } finally {
+      await stop()
+    }
+  }
+
+  it('end a link whose peer announces an endless frame', () =>
+    withLink(async (send, victim) => {
+      send(Buffer.from('0000000000007777ffffffff', 'hex'))
+      await until(() => victim.links().length === 0, 5_000)
+    }))
+
+  it('read a flood of window updates slowly, and all of it', () =>
+    withLink(async (send, victim) => {
+      const [link] = victim.links()
+      const flood = Buffer.concat(
+        Array(2 * FRAMES_PER_SECOND).fill(Buffer.from('000100000000777700000000', 'hex')),
+      )
+      const all = link!.received + Math.ceil(flood.length / RECORD_CONTENT_MAX)
+      const startMs = performance.now()
+      send(flood)
+      await until(() => link!.received >= all)
+      assert.ok(performance.now() - startMs > 600)
+      assert.deepEqual(victim.links(), [link])
+    }))
 
   it('let in neither plain Noise nor a stranger, and spend no key on either', async () => {
     const paired = new PairedKeys()

@@ -1,13 +1,23 @@
 /** What goes over the connection below a link: frames in pieces, room for yamux, and the keys of both key exchanges. */
 import assert from 'node:assert/strict'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { streamPair } from '@libp2p/utils'
 import { x25519 } from '@noble/curves/ed25519.js'
 import { ml_kem768 } from '@noble/post-quantum/ml-kem.js'
 import fc from 'fast-check'
 import { encapsulateTo, generateKemKeyPair, HYBRID_KEM } from '../../node/crypto/hybrid-kem.ts'
 import { FrameReader } from '../../node/links/frame-reader.ts'
 import { bareFrame } from '../../node/links/session.ts'
+import { Wire } from '../../node/links/wire.ts'
+import {
+  DATA_BYTES_MAX,
+  FRAMES_PER_SECOND,
+  RECORDS_PER_FRAME_MAX,
+  YamuxGuard,
+} from '../../node/links/yamux-guard.ts'
 import { YamuxRoom } from '../../node/links/yamux-room.ts'
 import { concat, equalBytes, toHex } from '../../src/bytes.ts'
+import { until } from '../support/cluster.ts'
 
 describe('a reader of frames', () => {
   it('finds the same frames, wherever the bytes are cut', () => {
@@ -24,12 +34,24 @@ describe('a reader of frames', () => {
         const found: Uint8Array[] = []
         let from = 0
         for (const end of ends) {
-          found.push(...reader.read(bytes.subarray(from, end)).map((frame) => frame.slice()))
+          reader.read(bytes.subarray(from, end), (frame) => found.push(frame.slice()))
           from = end
         }
         assert.deepEqual(found.map(toHex), wanted.map(toHex))
       }),
     )
+  })
+})
+
+describe('the connection below a link', () => {
+  it('ends at the first frame that is neither for Noise nor for a session', async () => {
+    const [stranger, connection] = await streamPair()
+    new Wire(connection, 'responder')
+    stranger.send(new Uint8Array(2 * 5))
+    await sleep(50)
+    assert.equal(connection.status, 'open')
+    stranger.send(new Uint8Array(2))
+    await until(() => connection.status === 'aborted', 1_000)
   })
 })
 
@@ -76,6 +98,59 @@ describe('window updates of yamux', () => {
     }
     const data = new Uint8Array(500)
     assert.equal(room.due(data), data)
+  })
+})
+
+describe('the guard of yamux', () => {
+  const header = (type: number, length: number) => {
+    const bytes = Buffer.from([0, type, 0, 0, 0, 0, 0, 1, 0, 0, 0, 0])
+    bytes.writeUInt32BE(length, 8)
+    return new Uint8Array(bytes)
+  }
+
+  it('finds a frame that is too long, and no other, wherever the bytes are cut', () => {
+    const frame = fc.oneof(
+      fc
+        .nat(40)
+        .map((bytes) =>
+          concat(header(0, bytes), header(0, 2 ** 32 - 1), new Uint8Array(40)).subarray(0, 12 + bytes),
+        ),
+      fc.integer({ min: 1, max: 3 }).map((type) => header(type, 2 ** 32 - 1)),
+    )
+    fc.assert(
+      fc.property(fc.array(frame), fc.integer({ min: 1, max: 70 }), (frames, step) => {
+        const read = (last: number) => {
+          const guard = new YamuxGuard()
+          const bytes = concat(...frames, header(0, last))
+          for (let at = 0; at < bytes.length; at += step) guard.check(bytes.subarray(at, at + step), 0)
+        }
+        read(DATA_BYTES_MAX)
+        assert.throws(() => read(DATA_BYTES_MAX + 1), { code: 'record' })
+      }),
+    )
+  })
+
+  it('refuses a frame in too many records', () => {
+    const guard = new YamuxGuard()
+    const trickle = (bytes: number) => {
+      guard.check(header(0, bytes), 0)
+      for (let i = 0; i < bytes; i++) guard.check(Uint8Array.of(0), 0)
+    }
+    trickle(RECORDS_PER_FRAME_MAX - 1)
+    trickle(RECORDS_PER_FRAME_MAX - 1)
+    assert.throws(() => trickle(RECORDS_PER_FRAME_MAX), { code: 'record' })
+  })
+
+  it('asks for a pause when frames or empty records come too fast', () => {
+    const guard = new YamuxGuard()
+    const tenth = Buffer.concat(Array(FRAMES_PER_SECOND / 10).fill(header(1, 0)))
+    for (let i = 0; i < 10; i++) assert.equal(guard.check(tenth, 0), 0)
+    assert.equal(guard.check(tenth, 0), 100)
+    assert.equal(guard.check(tenth, 200), 0)
+    assert.ok(guard.check(new Uint8Array(), 200) > 0)
+    // A long silence earns no more than a second does.
+    for (let i = 0; i < 10; i++) assert.equal(guard.check(tenth, 60_000), 0)
+    assert.equal(guard.check(tenth, 60_000), 100)
   })
 })
 

@@ -89,7 +89,7 @@ export const ALGORITHMS: Readonly<Record<string, Algorithm>> = {
     curve: 'curve25519',
     bits: 128,
     level: 0,
-    use: 'beside ML-KEM-768 in links and in TLS; alone in Noise, the outer layer of links, and with old clients of TLS',
+    use: 'beside ML-KEM-768 in links and in TLS; alone in Noise, which opens links, and with old clients of TLS',
     risk: 'Recorded traffic of TLS clients without ML-KEM-768 can be read then. That of links cannot.',
     by: ['openssl', '@libp2p/noise'],
   },

@@ -24,13 +24,13 @@ export const PROTOCOLS: Readonly<Record<string, Protocol>> = {
   'Links between nodes': {
     type: 'other',
     version: PROTOCOL,
-    use: 'Inside Noise. Keys of ML-KEM-768 and X25519, and of QKD if there is a KME; both ends sign with ML-DSA-65.',
+    use: 'Keys of ML-KEM-768 and X25519, and of QKD if there is a KME; both ends sign with ML-DSA-65.',
     algorithms: ['ML-KEM-768', 'X25519', 'ML-DSA-65', 'HKDF', 'SHA-512', 'AES-256-GCM'],
   },
   Noise: {
     type: 'other',
     version: 'XX_25519_ChaChaPoly_SHA256',
-    use: 'The outer layer of links, as libp2p has it.',
+    use: 'The first messages of a link, as libp2p has it. It proves the PeerIds, and carries no data.',
     algorithms: ['X25519', 'Ed25519', 'ChaCha20-Poly1305', 'SHA-256', 'HKDF'],
   },
   'TLS of JSON-RPC': {
