@@ -1,13 +1,15 @@
 /** Bytes that other implementations must make as well: the key schedule, a record, the frames of an agreement. */
 import assert from 'node:assert/strict'
 import { createCipheriv, createHash, createHmac, hkdfSync } from 'node:crypto'
+import { ml_dsa65 } from '@noble/post-quantum/ml-dsa.js'
 import fc from 'fast-check'
 import { mixedSeed } from '../../node/features/qkd/mixed-seed.ts'
-import { linkSecrets, PROTOCOL, transcriptHash } from '../../node/links/key-schedule.ts'
+import { confirmation, linkSecrets, PROTOCOL, transcriptHash } from '../../node/links/key-schedule.ts'
 import { decodeHandshake, encodeHandshake } from '../../node/links/messages.ts'
 import { RecordOpener, RecordSealer } from '../../node/links/records.ts'
 import { toHex } from '../../src/bytes.ts'
 import { QatError } from '../../src/errors.ts'
+import { LinkPair, SIGNERS } from './link-pair.ts'
 
 const bytes = (length: number, fill: number) => new Uint8Array(length).fill(fill)
 const u32 = (value: number) => {
@@ -59,6 +61,76 @@ describe('the key schedule of a link', () => {
       linkSecrets(transcript, { kem, qkd, chain: bytes(0, 0) }),
     ].map(({ fromInitiator }) => toHex(fromInitiator.key))
     assert.equal(new Set(keys).size, keys.length - 1)
+  })
+})
+
+describe('a whole agreement', () => {
+  const string = (text: string) => Buffer.concat([Buffer.of(0, text.length), Buffer.from(text)])
+  const hash = (parts: readonly Uint8Array[]) =>
+    createHash('sha512')
+      .update(Buffer.concat([string(PROTOCOL), ...parts.map(behindLength)]))
+      .digest()
+
+  it('has signatures over the bytes that the README names', async () => {
+    const pair = new LinkPair()
+    assert.deepEqual(await pair.open(), [undefined, undefined])
+    pair.close()
+    const [hello, reply, key] = pair.wire.map((frame) => frame.subarray(2))
+    const ids = [Buffer.from('12D3alpha'), Buffer.from('12D3bravo')]
+    const signatureBytes = 3_309
+    for (const [role, { publicKey }, earlier, frame] of [
+      ['responder', SIGNERS.bravo, [hello!], reply!],
+      ['initiator', SIGNERS.alpha, [hello!, reply!], key!],
+    ] as const) {
+      const unsigned = Buffer.concat([frame.subarray(0, -signatureBytes - 4), u32(0)])
+      const signed = Buffer.concat([
+        string(`quantum-audit-trail/qkd-noise ${role}`),
+        hash([...ids, ...earlier, unsigned]),
+      ])
+      assert.ok(ml_dsa65.verify(frame.subarray(-signatureBytes), signed, publicKey.bytes), role)
+    }
+  })
+
+  it('leads from fixed frames to these MACs and this first record', () => {
+    const greeting = { policy: 'require', hasKeys: true } as const
+    const frames = [
+      Buffer.from('initiator id'),
+      Buffer.from('responder id'),
+      encodeHandshake({
+        kind: 'hello',
+        ...greeting,
+        sae: 'alpha',
+        nonce: bytes(32, 1),
+        kemKey: bytes(1_216, 2),
+      }),
+      encodeHandshake({
+        kind: 'reply',
+        ...greeting,
+        sae: 'bravo',
+        nonce: bytes(32, 3),
+        ciphertext: bytes(1_120, 4),
+        signature: bytes(3_309, 5),
+      }),
+      encodeHandshake({ kind: 'key', keyId: 'key id', signature: bytes(3_309, 6) }),
+      encodeHandshake({ kind: 'accept', found: true, mac: bytes(64, 0) }),
+    ]
+    const transcript = transcriptHash(frames)
+    const secrets = linkSecrets(transcript, { kem: bytes(64, 7), qkd: bytes(32, 8), chain: bytes(0, 0) })
+    assert.deepEqual(
+      [
+        transcript,
+        confirmation(secrets, 'responder', transcript),
+        confirmation(secrets, 'initiator', transcript),
+        new RecordSealer(secrets.fromInitiator).seal('data', Buffer.from('hello')),
+      ].map(toHex),
+      // Computed from the README with Python's hashlib and cryptography.
+      [
+        'ad91100d553b63ebb27e7aa6e9902bd005e211e4da05b765c99c4e1ce76c697e5101b34ae47a69a95eaf3e9b55a1e4a4630d9c8a3872d0f490fd97984db99399',
+        'dfa96989ead444bcff68b2db9869b7cd8b3dc8cf8a849eccb2cc340704f808c5b0b9b005df10bd3228ca6c36bbeb453de3a109a4186aa1b196a8e0de6051a72e',
+        '4def340eee40c46490c119da03dd149079ef43af0d396168b6243adeb04649473fcaf5c2b9022a38e1e8954f6c061c8fb8eae929fd59c3ada67b74756ec58ce8',
+        '00170000b3b31275cef379aa6ca18ba4585c282f84cda53704',
+      ],
+    )
   })
 })
 
