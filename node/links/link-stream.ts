@@ -119,14 +119,18 @@ export class LinkStream extends AbstractMessageStream {
   /** Pauses the connection until the peer is within its rate again. TCP then slows the peer down. */
   #rest(): void {
     const { connection } = this.#wire
-    if (connection.readStatus === 'closing' || connection.readStatus === 'closed') return
     const restMs = this.#restsUntilMs! - this.#clock.elapsed()
-    if (restMs > 0) {
-      connection.pause()
-      this.#clock.after(restMs, () => this.#rest())
-    } else {
-      this.#restsUntilMs = undefined
-      connection.resume()
+    try {
+      if (restMs > 0) {
+        connection.pause()
+        this.#clock.after(restMs, () => this.#rest())
+      } else {
+        this.#restsUntilMs = undefined
+        connection.resume()
+      }
+    } catch (error) {
+      // The connection has closed meanwhile.
+      this.#end(error)
     }
   }
 
