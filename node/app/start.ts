@@ -380,7 +380,13 @@ async function startOnce(
       await closeAll()
     }
     isUp = true
-    logger.info({ rpcUrl, height: store.tip.height, genesis: genesis.block.id }, 'the node is up')
+    const facts = {
+      rpcUrl,
+      height: store.tip.height,
+      genesis: genesis.block.id,
+      verifier: verifier ?? 'wasm',
+    }
+    logger.info(facts, 'the node is up')
     return {
       rpcUrl,
       status: () => node.view().status,

@@ -86,7 +86,9 @@ export class ThreadPool<Q, A> {
   #threadFailed(why: unknown): void {
     if (this.#closed) return
     const reason = typeof why === 'string' ? why : errorMessage(why)
-    this.#fail(`A thread of this process failed: ${reason}. If it lacked memory, free some and try again.`)
+    // An error of ours ends with a full stop, and says what to do.
+    const advice = reason.endsWith('.') ? '' : '. If it lacked memory, free some and try again.'
+    this.#fail(`A thread of this process failed: ${reason}${advice}`)
   }
 
   /** Stops all threads, because they may have processed different messages. */
