@@ -7,7 +7,7 @@
 import { join } from 'node:path'
 import { useNativeCode } from '../node/crypto/native.ts'
 import { planQkd } from '../node/features/qkd/new-ledger.ts'
-import { compareWith } from './bench/against.ts'
+import { commitOf, compareWith } from './bench/against.ts'
 import { besideAims } from './bench/aims.ts'
 import { auditRate } from './bench/audit-rate.ts'
 import type { Bench } from './bench/bench.ts'
@@ -55,7 +55,13 @@ const RIVAL_PORT_OFFSET = 20
  */
 const ESTIMATE_SECONDS = 3
 
-await main(HELP, readOptions, bench)
+await main(HELP, readKnownOptions, bench)
+
+function readKnownOptions(args: readonly string[]): Options {
+  const options = readOptions(args)
+  if (options.against) commitOf(options.against.ref)
+  return options
+}
 
 async function bench({ plan, parts, clients, nodes, port, qkd, against, json, out }: Options): Promise<void> {
   if (against) return compareWith({ ...against, json, out })

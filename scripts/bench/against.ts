@@ -1,7 +1,8 @@
 /** Compares this code with an earlier version: runs the same bench with both in turns, because a machine's speed changes. */
-import { execFile } from 'node:child_process'
+import { execFile, spawnSync } from 'node:child_process'
 import { join, resolve } from 'node:path'
 import { promisify } from 'node:util'
+import { OptionsError } from '../support/command-line.ts'
 import { type Line, statusLine } from '../support/terminal.ts'
 import { conclude } from './conclude.ts'
 import { percentile, significant } from './figures.ts'
@@ -42,12 +43,12 @@ export async function compareWith({ ref, args, json, out }: AgainstTask): Promis
     await conclude({
       name: 'bench',
       variant: 'against',
-      figures: Object.fromEntries(changes.map(({ name, ratio }) => [name, ratio])),
+      figures: Object.fromEntries(changes.map(({ name, ratio }) => [`${name}Ratio`, ratio])),
       tables: [
         {
           title: `This version beside ${ref}`,
-          note: 'Medians. The ratio is that of two runs, one after the other.',
-          columns: ['figure', ref, 'now', 'ratio', 'from', 'to'],
+          note: `Medians of ${TURNS} runs each. A ratio is now ÷ ${ref} for two runs, one after the other. If the lowest is below 1 and the highest above, the change may be noise.`,
+          columns: ['figure', ref, 'now', 'median ratio', 'lowest', 'highest'],
           rows: changes.map((each) => [each.name, each.before, each.now, each.ratio, each.from, each.to]),
         },
       ],
@@ -57,14 +58,19 @@ export async function compareWith({ ref, args, json, out }: AgainstTask): Promis
   })
 }
 
+/** Throws OptionsError if this repository has no such commit. */
+export function commitOf(ref: string): string {
+  const args = ['rev-parse', '--verify', '--quiet', '--end-of-options', `${ref}^{commit}`]
+  const { status, stdout } = spawnSync('git', args, { cwd: HERE, encoding: 'utf8' })
+  if (status === 0) return stdout.trim()
+  throw new OptionsError('usage', `--against takes a commit, branch or tag of this repository, not "${ref}".`)
+}
+
 /** Makes a checkout of its own, with the packages of that version. */
 async function checkOut(ref: string, dir: string, line: Line): Promise<void> {
   line.update(`checking out ${ref} …`)
-  const { stdout } = await run('git', ['rev-parse', '--verify', '--end-of-options', `${ref}^{commit}`], {
-    cwd: HERE,
-  })
   await run('git', ['clone', '--quiet', '--shared', '--no-checkout', HERE, dir])
-  await run('git', ['checkout', '--quiet', '--detach', stdout.trim()], { cwd: dir })
+  await run('git', ['checkout', '--quiet', '--detach', commitOf(ref)], { cwd: dir })
   line.update(`installing the packages of ${ref} …`)
   await run('npm', ['ci', '--no-audit', '--no-fund'], { cwd: dir, maxBuffer: OUTPUT_BYTES_MAX })
   line.done(`${ref} is installed`)

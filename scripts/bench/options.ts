@@ -29,7 +29,7 @@ export const HELP = `npm run bench -- [--quick] [--only PART,…] [--json] [--ou
 
 Measures four nodes on this machine and, in the same run, its physical limit and other software.
 
-  --quick       about three minutes instead of about twenty-five
+  --quick       three to eight minutes instead of twenty-five or more
   --only a,b    some parts only
   --json        one line of JSON at the end, on standard output; other output goes to standard error
   --out DIR     keep the result in DIR: bench.json, and README.md over all results there (docs/bench)
@@ -37,7 +37,8 @@ Measures four nodes on this machine and, in the same run, its physical limit and
   --qkd         with a simulated KME in each node, and links that require its keys
   --nodes N     number of nodes (4)
   --port P      ports from P upwards, and from P + 1000 (18480)
-  --against REF the same with an earlier version, such as a tag or a commit, in turns, and the ratio of each figure
+  --against REF compare with an earlier version, such as a tag or a commit: installs it in a temporary folder, runs both
+                three times in turns, and prints the ratio of each figure
 
 Parts:
 ${Object.entries(PARTS)
