@@ -48,6 +48,8 @@ LABEL org.opencontainers.image.title="Quantum Audit Trail" \
       org.opencontainers.image.licenses="Apache-2.0"
 ENV PATH=/usr/local/bin
 ENV NODE_ENV=production
+# The limit on V8's space for new objects saves 80 MiB on a loaded node, and shortens pauses.
+ENV NODE_OPTIONS=--max-semi-space-size=16
 # Address of the node for the health check and for `qat` inside the container.
 ENV QAT_RPC=http://127.0.0.1:8480
 # No shell and no package manager.
@@ -62,6 +64,5 @@ EXPOSE 8480 9480
 HEALTHCHECK --interval=10s --timeout=5s --start-period=60s --retries=3 \
   CMD ["node", "-e", "fetch(process.env.QAT_RPC + '/healthz').then((r) => process.exit(r.ok ? 0 : 1), () => process.exit(1))"]
 # Without shell and init, the node is process 1. It handles SIGTERM itself and has no children.
-# The limit on V8's space for new objects saves 80 MiB on a loaded node, and shortens pauses.
-ENTRYPOINT ["node", "--max-semi-space-size=16", "node/bin/qat.js"]
+ENTRYPOINT ["node", "node/bin/qat.js"]
 CMD ["start", "--dir", "/data"]

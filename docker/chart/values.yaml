@@ -10,6 +10,8 @@
 #       # Until this time, a node with an empty volume is new. After it, the node has lost its disk and needs new keys.
 #       # Choose a time within the next hours, and never change it.
 #       newUntil: "2026-12-24T18:00:00Z"
+#       # Variables of the process, such as NODE_OPTIONS or QAT_VERIFIER.
+#       env: {}
 nodes: {}
 
 # In a release of their own, without nodes: observers, which follow a ledger and serve readers.

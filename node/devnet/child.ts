@@ -19,9 +19,10 @@ const QAT = fileURLToPath(
 
 /**
  * The same as in docker/Dockerfile. By default V8 lets the space for new objects grow as if the machine had nothing
- * else to do. That costs each node 80 MiB more memory and longer pauses, and gains no throughput.
+ * else to do. That costs each node 80 MiB more memory and longer pauses, and gains no throughput. The user's own
+ * NODE_OPTIONS come after these, and so prevail.
  */
-const NODE_FLAGS = ['--max-semi-space-size=16']
+const NODE_OPTIONS = '--max-semi-space-size=16'
 
 export interface Exit {
   readonly code: number | null
@@ -43,17 +44,9 @@ export class NodeProcess {
     this.dir = dir
     const log = openSync(join(dir, 'log'), 'a')
     try {
-      const [command, ...rest] = [
-        ...through,
-        process.execPath,
-        ...NODE_FLAGS,
-        QAT,
-        'start',
-        '--dir',
-        dir,
-        ...args,
-      ]
+      const [command, ...rest] = [...through, process.execPath, QAT, 'start', '--dir', dir, ...args]
       this.#child = spawn(command!, rest, {
+        env: { ...process.env, NODE_OPTIONS: `${NODE_OPTIONS} ${process.env.NODE_OPTIONS ?? ''}` },
         stdio: ['ignore', log, log, 'ipc'],
         // In its own process group, so that Ctrl-C reaches only the parent, which stops its nodes in order.
         detached: true,

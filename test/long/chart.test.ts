@@ -25,6 +25,7 @@ const CHART = fileURLToPath(new URL('../../docker/chart', import.meta.url))
 const USER = 1000
 
 interface Container {
+  readonly env?: readonly object[]
   readonly name: string
   readonly args: readonly string[]
   readonly securityContext: JsonObject
@@ -102,6 +103,12 @@ describe('the Helm chart', function () {
       const { code, output } = await helm.run(['lint', '--strict', CHART, ...given])
       assert.equal(code, 0, output)
     }
+  })
+
+  it('gives a node the variables that its values name', async () => {
+    const given = [...values, '--set', 'nodes.alpha.env.QAT_VERIFIER=openssl']
+    const [node] = specOf('StatefulSet', await render('ledger', given)).containers
+    assert.deepEqual(node!.env!.at(-1), { name: 'QAT_VERIFIER', value: 'openssl' })
   })
 
   it('refuses values that would not work', async () => {

@@ -78,6 +78,9 @@ spec:
             - name: QAT_PASSPHRASE
               valueFrom:
                 secretKeyRef: { name: {{ first $node.secrets | quote }}, key: passphrase, optional: true }
+            {{- range $variable, $value := $node.env }}
+            - { name: {{ $variable | quote }}, value: {{ $value | quote }} }
+            {{- end }}
           volumeMounts: &mounts
             - { name: data, mountPath: /data }
             - { name: files, mountPath: /run/ledger/files, readOnly: true }
