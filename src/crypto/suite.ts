@@ -11,7 +11,7 @@ export type MlDsaAlg = 'ML-DSA-44' | 'ML-DSA-65' | 'ML-DSA-87'
 
 export interface PublicKey {
   readonly alg: MlDsaAlg
-  /** FIPS 204 pkEncode: 1312, 1952 or 2592 bytes. */
+  /** FIPS 204 pkEncode: 1312, 1952 or 2592 bytes. They must not change: verifiers recognise a key by this array. */
   readonly bytes: Uint8Array
 }
 

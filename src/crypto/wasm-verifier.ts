@@ -74,8 +74,8 @@ export class WasmVerifier {
   #expanded(key: PublicKey): ExpandedKey {
     let found = this.#byIdentity.get(key.bytes)
     const keys = this.#keys[key.alg]
-    // Its place may have gone to another key meanwhile, and the caller may have put another key into the array.
-    if (!found || keys.get(found.name) !== found || !isTextOf(found.name, key.bytes)) {
+    // Its place may have gone to another key meanwhile.
+    if (!found || keys.get(found.name) !== found) {
       const name = textOf(key.bytes)
       found = keys.get(name) ?? this.#expand(key, name)
       this.#byIdentity.set(key.bytes, found)
@@ -123,9 +123,4 @@ export class WasmVerifier {
 /** One character for each byte. Spreading the bytes would take half as long as expanding their key. */
 function textOf(bytes: Uint8Array): string {
   return Reflect.apply(String.fromCharCode, undefined, bytes)
-}
-
-function isTextOf(text: string, bytes: Uint8Array): boolean {
-  for (let i = 0; i < bytes.length; i++) if (text.charCodeAt(i) !== bytes[i]) return false
-  return true
 }

@@ -29,16 +29,6 @@ describe('ML-DSA by WebAssembly', () => {
     }
   })
 
-  it('notices when the caller puts another key into the same array', async () => {
-    const verifier = wasmVerifier()
-    const { publicKey, sign } = opensslSuite.signer('ML-DSA-65', SEED)
-    const key = { ...publicKey, bytes: Uint8Array.from(publicKey.bytes) }
-    const signature = await sign(MESSAGE)
-    assert.equal(verifier.verify(key, MESSAGE, signature), true)
-    key.bytes[key.bytes.length - 1]! ^= 1
-    assert.equal(verifier.verify(key, MESSAGE, signature), false)
-  })
-
   it('drops the least recently used keys, and answers for all', async () => {
     const verifier = wasmVerifier()
     const signers = await Promise.all(
