@@ -56,16 +56,25 @@ export class RaftLog {
     await this.persist({ ...NOTHING, ...write }, this.#chain.tip.height)
   }
 
-  /** The blocks from `height` to the end of the log. Throws StoreError `store-damaged` if one is missing. */
-  async blocksFrom(height: number): Promise<Block[]> {
+  /**
+   * The blocks from `height` to the end of the log. Throws StoreError `store-damaged` if one is missing.
+   * @param bytesMax leaves out older applied blocks once the newer ones have more bytes; never the last applied one
+   */
+  async blocksFrom(height: number, bytesMax = Number.POSITIVE_INFINITY): Promise<Block[]> {
     const blocks: Block[] = []
     const end = records.readLogEnd(await this.#kv.get(META.logEnd))
-    const range = { from: blockKey(height), to: blockKey(end + 1) }
-    for await (const [, bytes] of this.#kv.range(range)) blocks.push(decodeBlock(bytes, true))
-    for (const [i, { seal }] of blocks.entries()) {
-      if (seal.height !== height + i) throw damaged('A block of the log is missing.', { height: height + i })
+    const range = { from: blockKey(height), to: blockKey(end + 1), reverse: true }
+    let next = end
+    let bytes = 0
+    for await (const [, body] of this.#kv.range(range)) {
+      const block = decodeBlock(body, true)
+      if (block.seal.height !== next) break
+      blocks.unshift(block)
+      bytes += body.length
+      if (bytes > bytesMax && next <= this.#chain.tip.height) return blocks
+      next--
     }
-    if (blocks.length <= end - height) throw damaged('The last blocks of the log are missing.', { end })
+    if (next >= height) throw damaged('A block of the log is missing.', { height: next })
     return blocks
   }
 }

@@ -197,6 +197,14 @@ describe('a store with large blocks', function () {
     equal((await blockFilesOf(folder)).length, BLOCKS - 1, 'the first block is small now')
   })
 
+  it('reads no more of the log than Raft keeps in memory, but always the last applied block', () =>
+    inStore(async ({ log }) => {
+      const heights = async (bytes: number) => (await log.blocksFrom(0, bytes)).map(({ seal }) => seal.height)
+      deepEqual(await heights(1), [BLOCKS])
+      deepEqual(await heights(chain.blocks.at(-1)!.block.bytes.length), [BLOCKS - 1, BLOCKS])
+      equal((await heights(2 ** 30)).length, BLOCKS + 1)
+    }))
+
   it('says that the disk is full when a file does not fit, and goes on when there is room', async function () {
     const disk = smallDisk('2m')
     if (disk === undefined) return this.skip()

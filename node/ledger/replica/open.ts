@@ -121,7 +121,7 @@ export async function openReplica(given: ReplicaPorts): Promise<Replica> {
  */
 async function readLog(store: LedgerStore, unapplied: Unapplied): Promise<RaftBlock[]> {
   const { height: tip } = store.tip
-  const end = await store.log.blocksFrom(Math.max(0, tip - DEFAULT_LIMITS.memoryBlocks))
+  const end = await store.log.blocksFrom(Math.max(0, tip - DEFAULT_LIMITS.memoryBlocks), MEMORY_BYTES)
   const first = 1 + end.findLastIndex(({ seal, holes }) => holes !== undefined && seal.height < tip)
   const blocks: RaftBlock[] = []
   for (const block of end.slice(first)) {
