@@ -36,6 +36,10 @@ const RECORDED_MS = 10_000
 const POLL_MS = 200
 /** Few, because a page blocks the event loop, and an entry may have hundreds of events. */
 const PAGE = 16
+/** A new leader reads all but this many of the leaves that it has missed at leisure, because it has to order, too. */
+const RECENT_LEAVES = 10_000
+/** It then rests for nine times as long as a page has taken. */
+const REST_FACTOR = 9
 
 export class AlertWatch {
   readonly alerts: Alerts
@@ -53,6 +57,7 @@ export class AlertWatch {
   /** Why the last round failed. It is logged once. */
   #problem: string | undefined
   #isJudging = false
+  #isLearning = false
 
   constructor(kernel: Kernel) {
     this.#kernel = kernel
@@ -135,8 +140,21 @@ export class AlertWatch {
     this.#read = size
   })
 
-  /** Adds the entries since the last call to the habits. */
-  readonly #learn = singleFlight(async () => {
+  /** Adds the entries since the last call to the habits, unless that is under way. */
+  async #learn(signal: AbortSignal): Promise<void> {
+    if (this.#isLearning) return
+    this.#isLearning = true
+    try {
+      await this.#readHabits(signal)
+    } catch (error) {
+      if (!signal.aborted)
+        this.#kernel.logger.warn({ error: errorMessage(error) }, 'the habits of sources are not known')
+    } finally {
+      this.#isLearning = false
+    }
+  }
+
+  async #readHabits(signal: AbortSignal): Promise<void> {
     const { clock, dir, logger } = this.#kernel
     if (!this.#learnt) {
       const saved = await readHabits(dir, logger)
@@ -145,26 +163,32 @@ export class AlertWatch {
     }
     const { size } = this.#kernel.reader.view().status
     if (this.#learnt.next >= size) return
-    for await (const entry of this.#find({ after: this.#learnt.next - 1 })) {
+    for await (const entry of this.#find({ after: this.#learnt.next - 1 }, size - RECENT_LEAVES)) {
+      if (signal.aborted) return
       this.#learnt.habits.add(entry)
       this.#learnt.next = entry.index! + 1
     }
     this.#learnt.next = Math.max(size, this.#learnt.next)
-  })
+  }
 
   async #firstLeafSince(from: number): Promise<number> {
     for await (const { index } of this.#find({ from })) return index!
     return this.#kernel.reader.view().status.size
   }
 
-  async *#find(wanted: Partial<EntryQuery>): AsyncGenerator<EntryView> {
+  /** @param slowBefore pages before this leaf are read at leisure */
+  async *#find(wanted: Partial<EntryQuery>, slowBefore = 0): AsyncGenerator<EntryView> {
+    const { clock, reader } = this.#kernel
     let after: number | undefined
     do {
+      const startMs = clock.elapsed()
       const query = { ...wanted, order: 'asc', limit: PAGE, ...(after !== undefined && { after }) } as const
-      const page = await this.#kernel.reader.query(query, () => {})
+      const page = await reader.query(query, () => {})
       yield* page.entries
       after = page.next
-      await nextTurn(this.#kernel.clock)
+      if (after !== undefined && after < slowBefore)
+        await sleep(clock, REST_FACTOR * (clock.elapsed() - startMs))
+      else await nextTurn(clock)
     } while (after !== undefined)
   }
 
@@ -191,7 +215,7 @@ export class AlertWatch {
       const { size } = this.#kernel.reader.view().status
       // A new leader first has to know what the one before it has recorded.
       await this.#update()
-      await this.#judge()
+      await this.#judge(signal)
       this.#sizeBefore = size
       this.#problem = undefined
     } catch (error) {
@@ -203,8 +227,8 @@ export class AlertWatch {
     }
   }
 
-  async #judge(): Promise<void> {
-    const { name, reader, clock, outbox, logger } = this.#kernel
+  async #judge(signal: AbortSignal): Promise<void> {
+    const { name, reader, clock, outbox } = this.#kernel
     const { cluster, status } = reader.view()
     const isLeader = status.role === 'leader'
     const isMember = (node: string) => cluster.nodes.some((member) => member.name === node)
@@ -220,9 +244,7 @@ export class AlertWatch {
     this.#lasting.startRound()
     const readings = await this.#own.read()
     if (isLeader) {
-      this.#learn().catch((error) =>
-        logger.warn({ error: errorMessage(error) }, 'the habits of sources are not known'),
-      )
+      void this.#learn(signal)
       readings.push(
         ...clusterReadings(cluster, this.#lasting, clock.elapsed()),
         ...this.alerts.facts,
