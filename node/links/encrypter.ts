@@ -12,6 +12,7 @@ import type {
 import { type MessageStream, type PeerId, serviceCapabilities } from '@libp2p/interface'
 import { noise } from '@libp2p/noise'
 import type { SignatureSuite, Signer } from '../../src/crypto/suite.ts'
+import { BoundedMap } from '../platform/bounded-map.ts'
 import type { Clock } from '../platform/clock.ts'
 import { FrameReader, LENGTH_BYTES } from './frame-reader.ts'
 import { type LinkPeer, refusalOf } from './handshake.ts'
@@ -19,6 +20,7 @@ import { type KeyProvider, QkdError } from './key-provider.ts'
 import { PROTOCOL } from './key-schedule.ts'
 import { LinkStream } from './link-stream.ts'
 import { encodeHandshake, type LinkPolicy } from './messages.ts'
+import { PeerRate } from './peer-rate.ts'
 import { bareFrame, type LinkEvent, LinkSession, type RekeyLimits } from './session.ts'
 import { Wire } from './wire.ts'
 
@@ -57,6 +59,8 @@ type NoiseComponents = Parameters<ReturnType<typeof noise>>[0] & { readonly peer
 
 /** Unfinished key agreements of inbound connections. Each peer may have one. */
 const PENDING_MAX = 32
+/** More than a ledger has nodes, with the former ones. */
+const RATES_MAX = 1_024
 /** libp2p allows ten seconds at either end. */
 const OPEN_MS = 9_000
 
@@ -72,6 +76,8 @@ export function createQkdNoise(
 ): QkdNoise {
   const open = new Set<LinkSession>()
   const pending = new Set<string>()
+  /** By PeerId. A peer gets no new allowance by a new link. */
+  const rates = new BoundedMap<string, PeerRate>(RATES_MAX)
 
   const secure = async (
     role: 'initiator' | 'responder',
@@ -81,7 +87,9 @@ export function createQkdNoise(
     signal: AbortSignal,
   ): Promise<SecuredConnection> => {
     const peerId = inner.remotePeer.toString()
-    const stream = new LinkStream(wire, options.clock)
+    const rate = rates.get(peerId) ?? new PeerRate()
+    rates.set(peerId, rate)
+    const stream = new LinkStream(wire, rate, options.clock)
     const session = new LinkSession({
       ...options,
       role,
@@ -97,6 +105,9 @@ export function createQkdNoise(
       },
     })
     try {
+      // Otherwise libp2p would negotiate in the stream, and the guard would take that for frames of yamux.
+      if (!inner.streamMuxer)
+        throw new QkdError('handshake', 'The peer has named no muxer in the handshake of Noise.')
       stream.start(session)
       readFrames(inner.connection, session)
       await session.open(AbortSignal.any([signal, AbortSignal.timeout(OPEN_MS)]))

@@ -3,6 +3,7 @@ import type { AbortOptions, StreamCloseEvent } from '@libp2p/interface'
 import { AbstractMessageStream } from '@libp2p/utils'
 import type { Uint8ArrayList } from 'uint8arraylist'
 import type { Clock } from '../platform/clock.ts'
+import type { PeerRate } from './peer-rate.ts'
 import { RECORD_CONTENT_MAX } from './records.ts'
 import type { LinkSession } from './session.ts'
 import type { Wire } from './wire.ts'
@@ -19,6 +20,7 @@ const UNSENT_BYTES_MAX = 64 * 1024 * 1024
 export class LinkStream extends AbstractMessageStream {
   readonly #wire: Wire
   readonly #clock: Pick<Clock, 'elapsed' | 'after'>
+  readonly #rate: PeerRate
   readonly #room = new YamuxRoom()
   readonly #guard = new YamuxGuard()
   #session: LinkSession | undefined
@@ -28,10 +30,11 @@ export class LinkStream extends AbstractMessageStream {
   /** Until when the peer is not read, because it has sent too many frames. Undefined while it is read. */
   #restsUntilMs: number | undefined
 
-  constructor(wire: Wire, clock: Pick<Clock, 'elapsed' | 'after'>) {
+  constructor(wire: Wire, rate: PeerRate, clock: Pick<Clock, 'elapsed' | 'after'>) {
     const { log, inactivityTimeout, maxReadBufferLength, direction } = wire.connection
     super({ log, inactivityTimeout, maxReadBufferLength, direction })
     this.#wire = wire
+    this.#rate = rate
     this.#clock = clock
   }
 
@@ -59,9 +62,10 @@ export class LinkStream extends AbstractMessageStream {
   }
 
   /** Takes the content of a record. Throws QkdError `record`. */
-  deliver(content: Uint8Array): void {
+  deliver(record: Uint8Array): void {
+    const { content, frames } = this.#guard.check(record)
     const nowMs = this.#clock.elapsed()
-    const restMs = this.#guard.check(content, nowMs)
+    const restMs = this.#rate.spend(frames, nowMs)
     if (restMs > 0) {
       const wasRead = this.#restsUntilMs === undefined
       this.#restsUntilMs = nowMs + restMs

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { generateKeyPairFromSeed } from '@libp2p/crypto/keys'
-import type { MessageStream, Stream } from '@libp2p/interface'
+import type { MessageStream, Stream, Upgrader } from '@libp2p/interface'
 import { noise } from '@libp2p/noise'
 import { peerIdFromPrivateKey } from '@libp2p/peer-id'
 import { tcp } from '@libp2p/tcp'
@@ -11,9 +11,9 @@ import { createLibp2p } from 'libp2p'
 import { generateSeed } from '../../node/crypto/keyfile.ts'
 import { opensslSuite } from '../../node/crypto/openssl.ts'
 import { createQkdNoise, type QkdNoise } from '../../node/links/encrypter.ts'
+import { FRAMES_PER_SECOND } from '../../node/links/peer-rate.ts'
 import { RECORD_CONTENT_MAX } from '../../node/links/records.ts'
 import { type LinkEvent, REKEY_LIMITS } from '../../node/links/session.ts'
-import { FRAMES_PER_SECOND } from '../../node/links/yamux-guard.ts'
 import { systemClock } from '../../node/platform/clock.ts'
 import { toHex } from '../../src/bytes.ts'
 import { until } from '../support/cluster.ts'
@@ -145,6 +145,30 @@ describe('libp2p nodes with QKD-keyed links', function () {
       assert.ok(performance.now() - startMs > 600)
       assert.deepEqual(victim.links(), [link])
     }))
+
+  it('end a link whose peer opens thousands of streams at once', () =>
+    withLink(async (send, victim) => {
+      const id = (i: number) => (1_001 + 2 * i).toString(16).padStart(8, '0')
+      const openAndReset = (i: number) => `00010001${id(i)}0000000000010008${id(i)}00000000`
+      send(Buffer.from(Array.from({ length: 2_000 }, (_, i) => openAndReset(i)).join(''), 'hex'))
+      await until(() => victim.links().length === 0, 5_000)
+    }))
+
+  it('refuse a peer that would negotiate its muxer in the stream', async () => {
+    const { made, stop } = await nodes(['alpha', 'mallory'], new PairedKeys())
+    try {
+      const [alpha, mallory] = [made[0]!.libp2p, made[1]!.libp2p]
+      // Noise asks this for the muxers that it names.
+      const { upgrader } = (mallory as unknown as { components: { upgrader: Upgrader } }).components
+      const muxers = upgrader.getStreamMuxers()
+      let asked = 0
+      upgrader.getStreamMuxers = () => (asked++ === 0 ? new Map() : muxers)
+      await assert.rejects(mallory.dial(alpha.getMultiaddrs()))
+      assert.deepEqual(made[0]!.link.links(), [])
+    } finally {
+      await stop()
+    }
+  })
 
   it('let in neither plain Noise nor a stranger, and spend no key on either', async () => {
     const paired = new PairedKeys()

@@ -5,13 +5,15 @@ import { streamPair } from '@libp2p/utils'
 import { x25519 } from '@noble/curves/ed25519.js'
 import { ml_kem768 } from '@noble/post-quantum/ml-kem.js'
 import fc from 'fast-check'
+import { Uint8ArrayList } from 'uint8arraylist'
 import { encapsulateTo, generateKemKeyPair, HYBRID_KEM } from '../../node/crypto/hybrid-kem.ts'
 import { FrameReader } from '../../node/links/frame-reader.ts'
+import { FRAMES_PER_SECOND, PeerRate } from '../../node/links/peer-rate.ts'
 import { bareFrame } from '../../node/links/session.ts'
 import { Wire } from '../../node/links/wire.ts'
 import {
   DATA_BYTES_MAX,
-  FRAMES_PER_SECOND,
+  FRAMES_PER_SYN,
   RECORDS_PER_FRAME_MAX,
   YamuxGuard,
 } from '../../node/links/yamux-guard.ts'
@@ -122,7 +124,7 @@ describe('the guard of yamux', () => {
         const read = (last: number) => {
           const guard = new YamuxGuard()
           const bytes = concat(...frames, header(0, last))
-          for (let at = 0; at < bytes.length; at += step) guard.check(bytes.subarray(at, at + step), 0)
+          for (let at = 0; at < bytes.length; at += step) guard.check(bytes.subarray(at, at + step))
         }
         read(DATA_BYTES_MAX)
         assert.throws(() => read(DATA_BYTES_MAX + 1), { code: 'record' })
@@ -133,24 +135,55 @@ describe('the guard of yamux', () => {
   it('refuses a frame in too many records', () => {
     const guard = new YamuxGuard()
     const trickle = (bytes: number) => {
-      guard.check(header(0, bytes), 0)
-      for (let i = 0; i < bytes; i++) guard.check(Uint8Array.of(0), 0)
+      guard.check(header(0, bytes))
+      for (let i = 0; i < bytes; i++) guard.check(Uint8Array.of(0))
     }
     trickle(RECORDS_PER_FRAME_MAX - 1)
     trickle(RECORDS_PER_FRAME_MAX - 1)
     assert.throws(() => trickle(RECORDS_PER_FRAME_MAX), { code: 'record' })
   })
 
-  it('asks for a pause when frames or empty records come too fast', () => {
+  it('passes the same bytes on, and no small data that would keep its record alive', () => {
+    const sizes = fc.array(fc.oneof(fc.nat(5), fc.nat(3_000)), { minLength: 1 })
+    fc.assert(
+      fc.property(sizes, fc.integer({ min: 1, max: 9_000 }), (lengths, step) => {
+        const guard = new YamuxGuard()
+        const bytes = concat(...lengths.flatMap((n, i) => [header(0, n), new Uint8Array(n).fill(i)]))
+        const passed = new Uint8ArrayList()
+        for (let at = 0; at < bytes.length; at += step)
+          passed.append(guard.check(bytes.slice(at, at + step)).content)
+        assert.ok(equalBytes(passed.subarray(), bytes))
+        for (const length of lengths) {
+          const data = length === 0 ? [] : passed.sublist(12, 12 + length)
+          for (const piece of data) assert.ok(piece.buffer.byteLength <= 8 * piece.length)
+          passed.consume(12 + length)
+        }
+      }),
+    )
+  })
+
+  it('counts frames, new streams and empty records', () => {
     const guard = new YamuxGuard()
-    const tenth = Buffer.concat(Array(FRAMES_PER_SECOND / 10).fill(header(1, 0)))
-    for (let i = 0; i < 10; i++) assert.equal(guard.check(tenth, 0), 0)
-    assert.equal(guard.check(tenth, 0), 100)
-    assert.equal(guard.check(tenth, 200), 0)
-    assert.ok(guard.check(new Uint8Array(), 200) > 0)
+    const opening = header(1, 0).with(3, 1)
+    assert.equal(guard.check(concat(header(1, 0), header(0, 1), Uint8Array.of(7))).frames, 2)
+    assert.equal(guard.check(opening).frames, FRAMES_PER_SYN)
+    assert.equal(guard.check(new Uint8Array()).frames, 1)
+  })
+})
+
+describe('the rate of a peer', () => {
+  const tenth = FRAMES_PER_SECOND / 10
+
+  it('asks for a pause when frames come too fast', () => {
+    const rate = new PeerRate()
+    assert.deepEqual([rate.spend(10 * tenth, 0), rate.spend(tenth, 0), rate.spend(tenth, 200)], [0, 100, 0])
     // A long silence earns no more than a second does.
-    for (let i = 0; i < 10; i++) assert.equal(guard.check(tenth, 60_000), 0)
-    assert.equal(guard.check(tenth, 60_000), 100)
+    assert.equal(rate.spend(11 * tenth, 60_000), 100)
+  })
+
+  it('refuses more work at once than two seconds earn', () => {
+    assert.equal(new PeerRate().spend(20 * tenth, 0), 1_000)
+    assert.throws(() => new PeerRate().spend(21 * tenth, 0), { code: 'record' })
   })
 })
 
