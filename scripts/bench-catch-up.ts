@@ -5,7 +5,7 @@
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { useNativeCode } from '../node/crypto/native.ts'
-import { NodeProcess } from '../node/devnet/child.ts'
+import { NODE_OPTIONS, NodeProcess } from '../node/devnet/child.ts'
 import { isUp, untilAll, type Watched } from '../node/devnet/ready.ts'
 import { BLOCK_ENTRIES_MAX } from '../src/limits.ts'
 import { statusOf } from './bench/cluster.ts'
@@ -101,7 +101,7 @@ async function catchUp(options: ReturnType<typeof readOptions>): Promise<void> {
     line.done(`raw ML-DSA-65 verification while three nodes run: ${verifyPerS.toFixed(0)}/s`)
 
     const during = client.begin()
-    const prof = ['env', `NODE_OPTIONS=--cpu-prof --cpu-prof-dir=${profile}`]
+    const prof = ['env', `NODE_OPTIONS=${NODE_OPTIONS} --cpu-prof --cpu-prof-dir=${profile}`]
     const returning = start(past.nodes.at(-1)!, profile === undefined ? [] : prof)
     await untilAll([returning], async ({ process }) => process.answers, READY_MS)
     const watch = await watchReturn({ returning: returning.rpc, leader: leader.rpc }, past.size, (size) =>

@@ -10,7 +10,7 @@
 #       # Until this time, a node with an empty volume is new. After it, the node has lost its disk and needs new keys.
 #       # Choose a time within the next hours, and never change it.
 #       newUntil: "2026-12-24T18:00:00Z"
-#       # Variables of the process, such as NODE_OPTIONS or QAT_VERIFIER.
+#       # Variables of the process, such as QAT_VERIFIER. NODE_OPTIONS replaces the image's --max-semi-space-size=16.
 #       env: {}
 nodes: {}
 

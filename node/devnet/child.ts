@@ -22,7 +22,7 @@ const QAT = fileURLToPath(
  * else to do. That costs each node 80 MiB more memory and longer pauses, and gains no throughput. The user's own
  * NODE_OPTIONS come after these, and so prevail.
  */
-const NODE_OPTIONS = '--max-semi-space-size=16'
+export const NODE_OPTIONS = '--max-semi-space-size=16'
 
 export interface Exit {
   readonly code: number | null

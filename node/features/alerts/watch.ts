@@ -36,7 +36,7 @@ const RECORDED_MS = 10_000
 const POLL_MS = 200
 /** Few, because a page blocks the event loop, and an entry may have hundreds of events. */
 const PAGE = 16
-/** A new leader reads all but this many of the leaves that it has missed at leisure, because it has to order, too. */
+/** A new leader has to order, too. So it reads the leaves from before its term at leisure, except for the last ones. */
 const RECENT_LEAVES = 10_000
 /** It then rests for nine times as long as a page has taken. */
 const REST_FACTOR = 9
