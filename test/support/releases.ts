@@ -51,9 +51,9 @@ async function link(dir: string): Promise<string> {
 }
 
 /**
- * The command that runs a node of another release, for `through` of a devnet. What follows it is Node, its flag, the
+ * The command that runs a node of another release, for `through` of a devnet. What follows it is Node, the
  * `qat.js` of this release, and the arguments.
  */
 export function inRelease(qat: string): readonly string[] {
-  return ['/bin/sh', '-c', 'node=$1 flag=$2; shift 3; exec "$node" "$flag" "$0" "$@"', qat]
+  return ['/bin/sh', '-c', 'node=$1; shift 2; exec "$node" "$0" "$@"', qat]
 }
