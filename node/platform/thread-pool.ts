@@ -5,6 +5,7 @@
 import { availableParallelism } from 'node:os'
 import { Worker } from 'node:worker_threads'
 import { errorMessage, QatError } from '../../src/errors.ts'
+import { systemCode } from './system-code.ts'
 
 export class ThreadError extends QatError<'thread-failed'> {}
 
@@ -79,15 +80,14 @@ export class ThreadPool<Q, A> {
     })
     worker.on('messageerror', (error) => this.#threadFailed(error))
     worker.on('error', (error) => this.#threadFailed(error))
-    worker.on('exit', (code) => this.#threadFailed(`it ended with code ${code}`))
+    worker.on('exit', (code) => this.#threadFailed(`it ended with code ${code}.`))
     return { worker, pending }
   }
 
   #threadFailed(why: unknown): void {
     if (this.#closed) return
     const reason = typeof why === 'string' ? why : errorMessage(why)
-    // An error of ours ends with a full stop, and says what to do.
-    const advice = reason.endsWith('.') ? '' : '. If it lacked memory, free some and try again.'
+    const advice = systemCode(why) === 'ERR_WORKER_OUT_OF_MEMORY' ? '. Free some memory, and try again.' : ''
     this.#fail(`A thread of this process failed: ${reason}${advice}`)
   }
 
