@@ -136,6 +136,8 @@ describe('four nodes', function () {
   it('answer a repeated entry with the one recorded', async () => {
     const entry = envelopeJson(await signedEvent(cluster.submitter))
     const first = await submit('alpha', { entry, wait: 'final' })
+    // Bravo may get the certificate later than alpha.
+    await cluster.settled()
     assert.deepEqual(await submit('bravo', { entry, wait: 'ordered' }), first)
   })
 
