@@ -87,6 +87,7 @@ describe('four nodes', function () {
     const answers = await Promise.all(sent.map(({ each, name }) => send(name, each)))
     await assert.rejects(send(names[1]!, changed), refusal('event-conflict'))
     assert.ok(new Set(answers.map(({ id }) => id)).size < events.length, 'they share no entries')
+    await cluster.settled()
     const times = new Map<string, number>()
     for (const id of new Set(answers.map(({ id }) => id))) {
       const { entry } = await cluster.call<EntryView>(names[0]!, 'entry.get', { id })
@@ -114,6 +115,8 @@ describe('four nodes', function () {
         cluster.call<Submission>(name, 'event.submit', { event: once, wait: 'pending' }),
       ),
     )
+    // The trees are of one size before the block, too.
+    await until(() => cluster.names.every((name) => cluster.running(name).status().pending === 0))
     await cluster.settled()
     const found = []
     for (const [i, { id }] of answers.entries()) {
@@ -215,9 +218,7 @@ describe('four nodes', function () {
   it('prove an entry to a verifier that has nothing but the files', async () => {
     const entry = await signedEvent(cluster.submitter)
     await submit('delta', { entry: envelopeJson(entry), wait: 'final' })
-    await until(
-      async () => (await cluster.call<EntryView>('alpha', 'entry.get', { id: entry.id })).status === 'final',
-    )
+    await cluster.settled()
     const files = await cluster.call<BundleFiles>('alpha', 'entry.prove', { id: entry.id })
     assert.equal(files.policy, cluster.policy)
     const bundle = bundleFromTexts({ ...files, policy: cluster.policy })

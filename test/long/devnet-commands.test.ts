@@ -73,7 +73,7 @@ describe('a devnet', function () {
     const { id, status, index } = logged.json()[0]!
     assert.equal(status, 'final')
     const elsewhere = { ...env, QAT_RPC: ready.rpc[3]! }
-    const got = await qat(['get', String(id), '--json'], { env: elsewhere })
+    const got = await qat(['get', String(id), '--linearizable', '--json'], { env: elsewhere })
     const { payload } = got.json()[0] as { payload: { data: unknown } }
     assert.deepEqual(payload.data, { n: 1 })
     const found = await qat(['query', '--subject', 'world', '--json'], { env: elsewhere })

@@ -41,6 +41,7 @@ describe('a cluster that becomes hybrid', function () {
     const params = { event: event(), wait: 'final', timeoutMs: 20_000 }
     const { id, status } = await cluster.call<Submission>('bravo', 'event.submit', params)
     assert.equal(status, 'final')
+    await cluster.settled()
     return id
   }
   const proofOf = async (id: string) =>

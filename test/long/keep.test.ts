@@ -26,6 +26,8 @@ describe('qat backup, restore and fsck', function () {
     }
     await cluster.settled()
     await cluster.stop('delta')
+    // If delta has led, the next leader adds a block. That must not happen during the first backup.
+    await cluster.call('alpha', 'event.submit', { event: event(), wait: 'final', timeoutMs: 30_000 })
     stopped = cluster.folder('delta')
   })
   after(() => cluster?.close())

@@ -133,6 +133,7 @@ export class LoadedLedger {
     const { code, json, stderr } = await qat([
       'query',
       '--all',
+      '--linearizable',
       '--source',
       SOURCE,
       '--json',

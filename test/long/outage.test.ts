@@ -137,7 +137,13 @@ describe(`a cluster that is down for ${OUTAGE_S} s`, function () {
     const events: JsonObject[] = []
     let cursor: string | undefined
     do {
-      const query = { source: SOURCE, order: 'asc', limit: 100, ...(cursor && { cursor }) }
+      const query = {
+        source: SOURCE,
+        order: 'asc',
+        limit: 100,
+        linearizable: true,
+        ...(cursor && { cursor }),
+      }
       const page = await client.call<{ entries: EntryView[]; next?: string }>('entry.query', query)
       for (const { entry } of page.entries)
         events.push(...[JSON.parse(fromUtf8(fromBase64(String(entry.payload))))].flat())

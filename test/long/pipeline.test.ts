@@ -53,7 +53,8 @@ describe('a pipeline', function () {
   })
   /** Everything in the ledger that holds this text. */
   const recorded = async (text: string) => {
-    const { json } = await qat(['query', '--text', text, '--json'], { env: { QAT_RPC: net.rpc[1]! } })
+    const args = ['query', '--text', text, '--linearizable', '--json']
+    const { json } = await qat(args, { env: { QAT_RPC: net.rpc[1]! } })
     return json()
   }
 

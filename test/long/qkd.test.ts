@@ -124,8 +124,12 @@ describe('a cluster keyed by QKD', function () {
     }
     await until(async () => (await states()).every((state) => state === 'AGED'))
     await commit()
-    const changes = (await recorded('qkd.link.state')).map(({ data }) => `${data.from}>${data.to}`)
-    assert.ok(changes.filter((change) => change === 'FRESH>AGED').length >= 6, changes.join())
+    // Each node records its changes by itself, which may be after that entry.
+    let changes: string[] = []
+    await until(async () => {
+      changes = (await recorded('qkd.link.state')).map(({ data }) => `${data.from}>${data.to}`)
+      return changes.filter((change) => change === 'FRESH>AGED').length >= 6
+    }).catch((error: unknown) => assert.fail(`${error} ${changes.join()}`))
     await until(async () => (await states()).every((state) => state === 'NONE'))
     // Nobody pretends: without links there is no quorum, and the nodes say so.
     await until(async () => cluster.names.every((name) => cluster.running(name).status().peers.length === 0))

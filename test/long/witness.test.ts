@@ -72,7 +72,7 @@ describe('a node with outside witnesses', function () {
       const names = verdict.proves.cosigners.map(({ name }) => name)
       assert.equal(names.includes(NORTH) && names.includes(SOUTH), policy === strict)
     }
-    await until(async () => (await stageAt('charlie', id)) === 'final')
+    await until(async () => (await stageAt('charlie', id).catch(() => 'unknown')) === 'final')
     const { bundle: other } = await prove('charlie', id)
     const refusal = await verifyBundle(opensslSuite, { ...other, policy: utf8(strict) })
     assert.ok(!refusal.ok && refusal.code === 'quorum-not-met')

@@ -90,6 +90,7 @@ describe('a gate', function () {
     assert.equal(passed.code, 0, passed.stderr + passed.stdout)
     const { entries } = await cluster.call<{ entries: JsonObject[] }>('charlie', 'entry.query', {
       type: 'gate.*',
+      linearizable: true,
     })
     assert.equal(entries.length, 4)
   })
@@ -107,6 +108,7 @@ describe('a gate', function () {
     const rules = ['--policy', path('gate.yaml'), '--subject', 'app@none', '--key', path('release.key')]
     const { code, stderr, json } = await qat([...trusted('gate', ...rules), '--rpc', cluster.url('alpha')])
     assert.equal(code, 1, stderr)
+    await cluster.settled()
     const { submitter } = await cluster.call('bravo', 'entry.get', { id: json()[0]!.entry })
     assert.equal(submitter, 'release')
   })
@@ -139,6 +141,7 @@ describe('a gate', function () {
     assert.deepEqual([copied.code, against(copied)], [1, 'Its key is for bravo alone, and only once.'])
     const widened = await use(await issue(decision, ...from), '--target', 'staging', ...bravo)
     assert.match(against(widened), /for production, and not for staging/)
+    await cluster.settled()
     const listed = (await on('delta', ...trusted('permit', 'list'))).json().map(({ state }) => state)
     assert.deepEqual(listed, ['used', 'refused', 'refused'])
   })

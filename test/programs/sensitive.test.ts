@@ -131,6 +131,7 @@ describe('a sensitive entry', function () {
   it('is known to the other nodes, also after a restart, and they record their readers', async () => {
     const id = await submit()
     await mark(id)
+    await cluster.settled()
     const isMarked = async () =>
       (await cluster.call<SensitiveView>('bravo', 'sensitive.get', { id })).mark?.by === 'the auditor'
     await until(isMarked)

@@ -84,6 +84,7 @@ describe('sealed fields', function () {
   const setReaders = async (...names: string[]) => {
     const readers = names.flatMap((name) => ['--reader', `${name}=${path(`${name}.jwk`)}`])
     ok(await on('alpha', 'vault', 'set', ...readers, '--holder', ...HOLDERS, ...admin()))
+    await cluster.settled()
   }
   const log = (node: string, data: JsonObject, person: string, ...args: string[]) =>
     on(
@@ -110,8 +111,10 @@ describe('sealed fields', function () {
     )
   const logged = async (...given: Parameters<typeof log>) =>
     String(ok(await log(...given, '--require')).json()[0]!.id)
-  const open = (id: string, reader: string) =>
-    on('delta', 'open', id, '--reader-key', path(`${reader}.key`), '--json')
+  const open = async (id: string, reader: string) => {
+    await cluster.settled()
+    return on('delta', 'open', id, '--reader-key', path(`${reader}.key`), '--json')
+  }
 
   it('are recorded only once the readers are known', async () => {
     const refused = await log('alpha', { email: EMAIL }, 'anna')
@@ -213,6 +216,7 @@ describe('sealed fields', function () {
     await cluster.start('alpha')
     await cluster.settled()
     ok(await on('alpha', 'spool', 'flush', ...args))
+    await cluster.settled()
     const { entries } = await cluster.call<{ entries: JsonObject[] }>('bravo', 'entry.query', {
       text: ['"late"'],
     })
