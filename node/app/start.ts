@@ -185,7 +185,7 @@ async function startOnce(
     logger.error({ ...found, file }, 'check it with "qat evidence verify", and show it to the other teams')
   }
   try {
-    const kv = await openStoreFolder(join(dir, FILES.store))
+    const kv = await openStoreFolder(join(dir, FILES.store), { withFilter: true })
     closers.push(() => kv.close())
     const store = await LedgerStore.open(kv, genesis)
     const statements = await store.leaves.addStatements()
