@@ -4,8 +4,7 @@ import { statfs } from 'node:fs/promises'
 import { ClassicLevel } from 'classic-level'
 import { errorMessage } from '../../src/errors.ts'
 import { systemCode } from '../platform/system-code.ts'
-import { HashFilter } from './hash-filter.ts'
-import type { Kv, KvRange, KvWrite } from './kv.ts'
+import type { Kv, KvWrite } from './kv.ts'
 import { forgetStopped, hasStore, noteStopped, refuseDamagedFiles } from './level-files.ts'
 import { quickReads } from './quick-reads.ts'
 import { damaged, StoreError } from './store-error.ts'
@@ -17,22 +16,18 @@ export interface LevelOptions {
   readonly evenIfDamaged?: boolean
   /** The size of LevelDB's memory table; it may hold two. With a smaller one it merges tables more often. */
   readonly bufferBytes?: number
-  /** Answers most reads of absent leaves and events from memory. For that it reads all their keys, in the background. */
-  readonly withFilter?: boolean
 }
 
 const BUFFER_BYTES = 8 * 1024 * 1024
 /** More keys than a proof asks for at once are always read on the thread pool. */
 const QUICK_KEYS_MAX = 8
-/** Keys that are read for the filter in one turn of the event loop. They take about 2 ms there. */
-const PAGE_KEYS = 2_048
 
 /**
  * Opens the store in `folder`. LevelDB's lock makes a second process on it fail with `store-locked`;
  * `store-damaged` if its files have changed since it was closed, or LevelDB finds them damaged.
  */
 export async function openLevel(folder: string, options: LevelOptions = {}): Promise<Kv> {
-  const { create = true, evenIfDamaged = false, bufferBytes = BUFFER_BYTES, withFilter = false } = options
+  const { create = true, evenIfDamaged = false, bufferBytes = BUFFER_BYTES } = options
   const found = await hasStore(folder)
   if (!found && !create) throw new StoreError('store-missing', `There is no store in ${folder}.`)
   if (found && !evenIfDamaged) await refuseDamagedFiles(folder)
@@ -46,12 +41,7 @@ export async function openLevel(folder: string, options: LevelOptions = {}): Pro
     cacheSize: 8 * 1024 * 1024,
     maxFileSize: 16 * 1024 * 1024,
   })
-  const filter = withFilter ? new HashFilter() : undefined
-  const open = async () => {
-    await level.open().catch((error: unknown) => Promise.reject(openError(folder, error)))
-    // If the store closes or is damaged, all reads go on to LevelDB, and meet the same error there.
-    filter?.fill((range) => keyPages(level, range)).catch(() => {})
-  }
+  const open = () => level.open().catch((error: unknown) => Promise.reject(openError(folder, error)))
   if (found) await forgetStopped(folder)
   await open()
   /** The error of a failed write, until the store is reopened. */
@@ -62,25 +52,13 @@ export async function openLevel(folder: string, options: LevelOptions = {}): Pro
     ready.then(operation).catch((error: unknown) => Promise.reject(ioError(error)))
   const get = (key: Uint8Array) =>
     read(() =>
-      filter?.isAbsent(key)
-        ? undefined
-        : quickReads.read(
-            () => level.getSync(outsideHeap(key)),
-            () => level.get(key),
-          ),
+      quickReads.read(
+        () => level.getSync(outsideHeap(key)),
+        () => level.get(key),
+      ),
     )
-  /** An answer for each key: by `ask` on the thread pool, or `absent` if the filter knows that. */
-  const readMany = <T>(keys: readonly Uint8Array[], ask: (keys: Uint8Array[]) => Promise<T[]>, absent: T) =>
-    read(async () => {
-      const isAsked = keys.map((key) => !filter?.isAbsent(key))
-      const found = await ask(keys.filter((_, i) => isAsked[i]))
-      let next = 0
-      return isAsked.map((asked) => (asked ? found[next++]! : absent))
-    })
   const getMany = (keys: readonly Uint8Array[]) =>
-    keys.length > QUICK_KEYS_MAX
-      ? readMany<Uint8Array | undefined>(keys, (some) => level.getMany(some), undefined)
-      : Promise.all(keys.map(get))
+    keys.length > QUICK_KEYS_MAX ? read(() => level.getMany([...keys])) : Promise.all(keys.map(get))
 
   return {
     get,
@@ -88,13 +66,13 @@ export async function openLevel(folder: string, options: LevelOptions = {}): Pro
     findFirst: (keys) =>
       read(async () => {
         for (const [i, key] of keys.entries()) {
-          const value = filter?.isAbsent(key) ? undefined : level.getSync(outsideHeap(key))
+          const value = level.getSync(outsideHeap(key))
           if (value !== undefined) return [i, value]
         }
         return undefined
       }),
     async hasMany(keys) {
-      if (keys.length > QUICK_KEYS_MAX) return readMany(keys, (some) => level.hasMany(some), false)
+      if (keys.length > QUICK_KEYS_MAX) return read(() => level.hasMany([...keys]))
       return (await getMany(keys)).map((value) => value !== undefined)
     },
     async write(batch, sync) {
@@ -102,7 +80,6 @@ export async function openLevel(folder: string, options: LevelOptions = {}): Pro
       // A failed write may leave half a record in LevelDB's log. LevelDB would write the next records after it, and
       // could lose them when it reads the log again. So every write fails until the store is reopened.
       if (failed) throw failed
-      if (filter) for (const { key } of batch) filter.add(key)
       try {
         await writeBatch(level, batch, sync)
       } catch (error) {
@@ -138,16 +115,6 @@ export async function openLevel(folder: string, options: LevelOptions = {}): Pro
       // Without the list, which a full disk may not take, the next start reads the logs instead.
       if (!failed && !evenIfDamaged) await noteStopped(folder).catch(() => {})
     },
-  }
-}
-
-async function* keyPages(level: ClassicLevel<Uint8Array, Uint8Array>, { from, to }: KvRange) {
-  const keys = level.keys({ gte: from, lt: to, highWaterMarkBytes: 64 * PAGE_KEYS })
-  try {
-    for (let page = await keys.nextv(PAGE_KEYS); page.length > 0; page = await keys.nextv(PAGE_KEYS))
-      yield page
-  } finally {
-    await keys.close()
   }
 }
 
