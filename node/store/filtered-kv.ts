@@ -4,13 +4,14 @@
  * the next level after a thousand misses ("seek compaction"). So it would rewrite its indexes by hash without end.
  */
 import { concat } from '../../src/bytes.ts'
+import { SerialQueue } from '../platform/serial-queue.ts'
 import { checkedKv } from './checked-kv.ts'
 import { HashFilter } from './hash-filter.ts'
 import { BY_HASH, isByHash } from './keys.ts'
 import type { Kv, KvRange } from './kv.ts'
 
-/** Keys that `fill` reads at a time. While a read is open, LevelDB keeps the old bytes of pruned entries. */
-const PAGE_KEYS = 1_000
+/** Keys that `fill` reads with one iterator. classic-level frees the 40 kB of an iterator only in a full garbage collection. */
+const PAGE_KEYS = 32_768
 const AFTER_ALL_KEYS = Uint8Array.of(255)
 
 export interface FilteredKv extends Kv {
@@ -22,8 +23,10 @@ export interface FilteredKv extends Kv {
 }
 
 /** Like `raw`, this Kv is below the checksums. All writes must go through it. */
-export function filteredKv(raw: Kv): FilteredKv {
+export function filteredKv(raw: Kv, pageKeys = PAGE_KEYS): FilteredKv {
   const filter = new HashFilter()
+  /** Pages and compactions take turns: for an open iterator, LevelDB would keep the old bytes of pruned entries. */
+  const turns = new SerialQueue()
   let isFilled = false
   const isAbsent = (key: Uint8Array) => isFilled && isByHash(key) && !filter.mayHave(key)
   /** The keys that the filter cannot rule out, and the place of each in `keys`. */
@@ -44,7 +47,10 @@ export function filteredKv(raw: Kv): FilteredKv {
 
   return {
     async fill() {
-      for (const range of BY_HASH) await readKeys(checkedKv(raw), range, (key) => filter.add(key))
+      const read = (range: KvRange) => readPage(checkedKv(raw), range, (key) => filter.add(key), pageKeys)
+      for (const range of BY_HASH) {
+        for (let rest: KvRange | undefined = range; rest; ) rest = await turns.run(() => read(rest!))
+      }
       isFilled = true
     },
     get: (key) => (isAbsent(key) ? Promise.resolve(undefined) : raw.get(key)),
@@ -62,7 +68,7 @@ export function filteredKv(raw: Kv): FilteredKv {
     },
     ...(raw.getPiece && { getPiece: (key, place) => raw.getPiece!(key, place) }),
     range: (range) => raw.range(range),
-    ...(raw.compact && { compact: (range) => raw.compact!(range) }),
+    ...(raw.compact && { compact: (range) => turns.run(() => raw.compact!(range)) }),
     free: () => raw.free(),
     reopen: () => raw.reopen(),
     close: () => raw.close(),
@@ -70,24 +76,26 @@ export function filteredKv(raw: Kv): FilteredKv {
 }
 
 /**
+ * Reads the first keys of a range. Returns the rest of the range, or undefined at its end.
+ *
  * A damaged key can make LevelDB skip the rest of a range without an error. So each key must have its checksum, and so must
  * the one that ends the range.
  */
-async function readKeys(checked: Kv, { from, to }: KvRange, onKey: (key: Uint8Array) => void): Promise<void> {
-  for (;;) {
-    const page = await keysIn(checked, { from, to, limit: PAGE_KEYS })
-    for (const key of page) onKey(key)
-    if (page.length > 0) from = concat(page.at(-1)!, Uint8Array.of(0))
-    else {
-      const [next] = await keysIn(checked, { from, to: AFTER_ALL_KEYS, limit: 1 })
-      // Otherwise the key was written just now.
-      if (!next || Buffer.compare(next, to) >= 0) return
-    }
+async function readPage(
+  checked: Kv,
+  { from, to }: KvRange,
+  onKey: (key: Uint8Array) => void,
+  limit: number,
+): Promise<KvRange | undefined> {
+  let last: Uint8Array | undefined
+  for await (const [key] of checked.range({ from, to, limit })) {
+    onKey(key)
+    last = key
   }
-}
-
-async function keysIn(kv: Kv, range: KvRange): Promise<Uint8Array[]> {
-  const keys: Uint8Array[] = []
-  for await (const [key] of kv.range(range)) keys.push(key)
-  return keys
+  if (last) return { from: concat(last, Uint8Array.of(0)), to }
+  for await (const [next] of checked.range({ from, to: AFTER_ALL_KEYS, limit: 1 })) {
+    // It was written just now.
+    if (Buffer.compare(next, to) < 0) return { from, to }
+  }
+  return undefined
 }

@@ -3,9 +3,10 @@ import assert from 'node:assert/strict'
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { checkedKv } from '../../node/store/checked-kv.ts'
 import { type FilteredKv, filteredKv } from '../../node/store/filtered-kv.ts'
-import { eventHashKey, leafKey, pendingKey } from '../../node/store/keys.ts'
+import { blockKey, eventHashKey, leafKey, pendingKey } from '../../node/store/keys.ts'
 import type { Kv } from '../../node/store/kv.ts'
 import { openLevel } from '../../node/store/level.ts'
 import { fromU64, u64, utf8 } from '../../src/bytes.ts'
@@ -17,6 +18,7 @@ const keysOf = (from: number, to: number) => Array.from({ length: to - from }, (
 
 describe('a store with a filter', function () {
   this.timeout(60_000)
+  const PAGE = 1_000
   /** Several pages of each kind. */
   const OLD = 5_000
   let dir: string
@@ -32,7 +34,7 @@ describe('a store with a filter', function () {
     dir = await mkdtemp(join(tmpdir(), 'qat-filter-'))
     level = await openLevel(dir)
     await put(level, 0, OLD)
-    kv = filteredKv(level)
+    kv = filteredKv(level, PAGE)
   })
   afterEach(async () => {
     await kv.close()
@@ -95,6 +97,31 @@ describe('a store with a filter', function () {
     await assertHas(OLD)
   })
 
+  it('keeps no old bytes on the disk that are compacted while it is filled', async () => {
+    const [key, secret] = [blockKey(1), utf8('the content of an entry')]
+    await kv.write([{ key, value: secret }], true)
+    // Writes it to a table.
+    await kv.reopen()
+    const range = level.range
+    let pruning: Promise<void> | undefined
+    level.range = async function* (wanted) {
+      for await (const record of range(wanted)) {
+        if (!pruning) {
+          await kv.write([{ key, value: utf8('a hole') }], true)
+          pruning = kv.compact!({ from: key, to: blockKey(2) })
+          // Time for a compaction that does not wait.
+          await Promise.race([pruning, sleep(200)])
+        }
+        yield record
+      }
+    }
+    await kv.fill()
+    await pruning
+    for (const name of await readdir(dir)) {
+      assert.ok(!(await readFile(join(dir, name))).includes(Buffer.from(secret)), name)
+    }
+  })
+
   const FLIPS = [
     { what: 'moves a key out of its range', byte: 0, bit: 2 },
     { what: 'moves a key past half of the others', byte: 1, bit: 128 },
@@ -113,7 +140,7 @@ describe('a store with a filter', function () {
         .find((found) => found >= 0)!
       bytes[at + byte]! ^= bit
       await writeFile(table, bytes)
-      kv = filteredKv(await openLevel(dir))
+      kv = filteredKv(await openLevel(dir), PAGE)
       await assert.rejects(kv.fill(), { code: 'store-damaged' })
       const lost = (await kv.getMany(keys)).filter((value) => !value).length
       assert.ok(lost < 100, `${lost} keys are lost, more than one block of the table has`)
