@@ -5,6 +5,7 @@ import { opensslSuite } from '../../node/crypto/openssl.ts'
 import { type Devnet, type DevnetNode, type DevnetOptions, startDevnet } from '../../node/devnet/devnet.ts'
 import type { NodeStatus } from '../../node/kernel/service.ts'
 import { createClient } from '../../node/rpc/client.ts'
+import { RPC_LIMITS } from '../../node/rpc/limits.ts'
 import type { Signer } from '../../src/crypto/suite.ts'
 import { LeanPool } from './lean-http.ts'
 import type { Outcome } from './load.ts'
@@ -62,8 +63,8 @@ export async function statusOf(rpc: string): Promise<NodeStatus> {
   return createClient(rpc).call<NodeStatus>('node.status')
 }
 
-/** Maximum connections to one node, which accepts 4,096 in all. */
-const CONNECTIONS_PER_NODE = 1_024
+/** Leaves room for the bench's own questions. For one connection too many from an address, a node closes another. */
+const CONNECTIONS_PER_NODE = RPC_LIMITS.connections.perAddressMax - 24
 
 /** Makes a client that submits prepared requests to these nodes and interprets the answers. */
 export function submitter(urls: readonly string[]) {
