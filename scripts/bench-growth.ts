@@ -4,9 +4,7 @@
  */
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { useNativeCode } from '../node/crypto/native.ts'
-import { QatError } from '../src/errors.ts'
 import type { Bench } from './bench/bench.ts'
 import { closedLoopOf } from './bench/closed-loops.ts'
 import { BenchCluster } from './bench/cluster.ts'
@@ -14,7 +12,7 @@ import { conclude } from './bench/conclude.ts'
 import { round, significant } from './bench/figures.ts'
 import { type Close, inFolder } from './bench/folder.ts'
 import { fsckRate } from './bench/fsck-rate.ts'
-import { mappedMiB, metricIn, peakRssMiB } from './bench/meters.ts'
+import { mappedMiB, peakRssMiB } from './bench/meters.ts'
 import { ENTRIES_MAX, foundWithPast } from './bench/past.ts'
 import { measureProofs } from './bench/proofs.ts'
 import { measureRestart } from './bench/restart.ts'
@@ -43,7 +41,6 @@ const RAMP_SECONDS = 3
 /** A typical block size under load. */
 const BLOCK_ENTRIES = 256
 const READY_MS = 180_000
-const FILTER_MS = 1_800_000
 
 await main(HELP, readOptions, growth)
 
@@ -88,7 +85,6 @@ async function growth(options: Options): Promise<void> {
         entriesPerS: last.entriesPerS,
         entriesPerSSmall: first.entriesPerS,
         ratio: round(last.entriesPerS / first.entriesPerS, 2),
-        filterMs: last.filterMs,
         restartAnswersMs: last.restartAnswersMs,
         restartReadyMs: last.restartReadyMs,
         restartAfterKillMs: last.restartAfterKillMs,
@@ -121,7 +117,6 @@ async function growth(options: Options): Promise<void> {
 interface AtSize {
   /** Leaves before the load. */
   readonly leaves: number
-  readonly filterMs: number
   readonly entriesPerS: number
   readonly finalP50Ms: number
   readonly proveP50Ms: number
@@ -152,7 +147,6 @@ async function measureAtSize(
   line.update('starting four nodes …')
   const cluster = await BenchCluster.start({ ...layout, readyMs: READY_MS })
   onClose(() => cluster.stop())
-  const filterMs = await untilFiltered(cluster, line)
   const limitPerS = verifyPerS / NODES
   const bench: Bench = { cluster, line, clients, rampSeconds: RAMP_SECONDS, limitPerS }
   const { result } = await closedLoopOf(bench, SINGLE, seconds)
@@ -175,7 +169,6 @@ async function measureAtSize(
   await rm(dir, { recursive: true, force: true })
   return {
     leaves: past.size,
-    filterMs: round(filterMs),
     entriesPerS: round(result.perS),
     finalP50Ms: round(result.latencyMs.p50),
     proveP50Ms: round(proveMs.p50, 2),
@@ -191,18 +184,4 @@ async function measureAtSize(
     fsckPerS: round(fsckPerS),
     failed: result.failed + result.later,
   }
-}
-
-/** Waits until all nodes have read the keys of their stores, as they do once after a start. Returns the time in ms. */
-async function untilFiltered({ urls }: BenchCluster, line: Line): Promise<number> {
-  line.update('the nodes fill their filters …')
-  const startMs = performance.now()
-  for (const url of urls) {
-    while (metricIn(await (await fetch(`${url}/metrics`)).text(), 'store_filter_ready') !== 1) {
-      if (performance.now() - startMs > FILTER_MS)
-        throw new QatError('timeout', `${url} has not filled its filter.`)
-      await sleep(250)
-    }
-  }
-  return performance.now() - startMs
 }

@@ -49,10 +49,8 @@ import { createServer } from '../rpc/server.ts'
 import { openTokenFile } from '../rpc/token-file.ts'
 import { tokenMethods } from '../rpc/token-methods.ts'
 import { checkedKv } from '../store/checked-kv.ts'
-import { filteredKv } from '../store/filtered-kv.ts'
 import { LedgerStore } from '../store/ledger-store.ts'
 import { openStoreFolder } from '../store/open-store.ts'
-import { fillFilter } from './fill-filter.ts'
 import { openFeatures } from './open-features.ts'
 import { keysMethod, ownKeys } from './own-keys.ts'
 import { noticeChanges, openReload, reloadMethod } from './reload.ts'
@@ -187,7 +185,7 @@ async function startOnce(
     logger.error({ ...found, file }, 'check it with "qat evidence verify", and show it to the other teams')
   }
   try {
-    const kv = filteredKv(await openStoreFolder(join(dir, FILES.store)))
+    const kv = await openStoreFolder(join(dir, FILES.store))
     closers.push(() => kv.close())
     const store = await LedgerStore.open(kv, genesis)
     const statements = await store.leaves.addStatements()
@@ -297,8 +295,6 @@ async function startOnce(
     closers.push(() => node.stop())
     await node.start()
     outbox.start()
-    const stopFilling = fillFilter(kv, ground)
-    closers.push(async () => stopFilling())
     const stopWork = new AbortController()
     closers.push(async () => stopWork.abort())
     for (const { start } of opened) await start?.(stopWork.signal)

@@ -22,7 +22,6 @@
  */
 import { concat, u64, utf8 } from '../../src/bytes.ts'
 import { sha256 } from '../../src/crypto/hash.ts'
-import { HASH_BYTES } from '../../src/limits.ts'
 
 /** The layout of new stores. */
 export const STORE_VERSION = 5
@@ -77,14 +76,6 @@ export const changeKey = (sequence: number) => key('A', u64(sequence))
 export const certificateKey = (size: number) => key('C', u64(size))
 export const witnessedKey = (size: number) => key('W', u64(size))
 export const pendingKey = (hash: Uint8Array) => key('P', hash)
-
-/** The keys of leaves and events. They scatter over all of their range, whatever the order in which they are written. */
-export const BY_HASH = [
-  { from: utf8('E'), to: utf8('F') },
-  { from: utf8('L'), to: utf8('M') },
-]
-export const isByHash = (key: Uint8Array) =>
-  key.length === 1 + HASH_BYTES && BY_HASH.some(({ from }) => key[0] === from[0])
 
 export const outboxKey = (source: string, id: string) => key('O', sha256(utf8(JSON.stringify([source, id]))))
 /** All events of the outbox. */

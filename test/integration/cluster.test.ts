@@ -166,19 +166,6 @@ describe('four nodes', function () {
     )
   })
 
-  it('know a recorded event after a restart, when they rule out new ones in memory', async () => {
-    const once = event()
-    const first = await cluster.call<Submission>('alpha', 'event.submit', { event: once, wait: 'final' })
-    await cluster.settled()
-    await cluster.stop('delta')
-    await cluster.start('delta')
-    const metrics = async () => (await fetch(`${cluster.url('delta')}/metrics`)).text()
-    await until(async () => /^qat_store_filter_ready\{.*\} 1$/m.test(await metrics()))
-    await cluster.settled()
-    const again = await cluster.call<Submission>('delta', 'event.submit', { event: once, wait: 'final' })
-    assert.deepEqual(again, { ...first, duplicate: true })
-  })
-
   it('record one entry when the same event arrives at all nodes at once', async () => {
     const once = event({ id: 'race-1', subject: 'race' })
     const answers = await Promise.all(
