@@ -63,7 +63,7 @@ export async function statusOf(rpc: string): Promise<NodeStatus> {
   return createClient(rpc).call<NodeStatus>('node.status')
 }
 
-/** Leaves room for the bench's own questions. For one connection too many from an address, a node closes another. */
+/** Leaves room for the bench's calls for status and metrics. Above its limit, a node would close busy connections. */
 const CONNECTIONS_PER_NODE = RPC_LIMITS.connections.perAddressMax - 24
 
 /** Makes a client that submits prepared requests to these nodes and interprets the answers. */

@@ -115,7 +115,7 @@ describe('four nodes', function () {
         cluster.call<Submission>(name, 'event.submit', { event: once, wait: 'pending' }),
       ),
     )
-    // The trees are of one size before the block, too.
+    // `settled` alone could return before any node has ordered the event.
     await until(() => cluster.names.every((name) => cluster.running(name).status().pending === 0))
     await cluster.settled()
     const found = []
