@@ -47,6 +47,17 @@ export async function openAzure(url: string): Promise<Driver> {
       }
     },
 
+    async range(path, start, end, abortSignal) {
+      try {
+        const found = await client.getBlobClient(path).download(start, end - start, { abortSignal })
+        return found.readableStreamBody as AsyncIterable<Buffer>
+      } catch (error) {
+        if (codeOf(error) === 'BlobNotFound') return undefined
+        if (codeOf(error) === 'InvalidRange') return []
+        throw error
+      }
+    },
+
     async write(path, bytes, headers, abortSignal) {
       const blobHTTPHeaders = headers
         ? { blobContentType: headers.type, blobCacheControl: headers.cacheControl }

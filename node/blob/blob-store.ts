@@ -23,8 +23,8 @@ export interface BlobOptions {
 }
 
 export const REQUEST_TIMEOUT_MS = 30_000
-/** An upload gets additional time for a link as slow as this. */
-const UPLOAD_BYTES_PER_MS = 50
+/** An upload or a range gets additional time for a link as slow as this. */
+const SLOW_BYTES_PER_MS = 50
 const REMOVALS_AT_ONCE = 8
 
 export class BlobStore {
@@ -86,10 +86,31 @@ export class BlobStore {
     }
   }
 
+  /**
+   * The bytes from offset `start` up to `end`, or fewer if the file ends before. Undefined if there is no such file. Time and
+   * memory are bounded by the length of the range, whatever the server sends.
+   */
+  readRange(path: string, start: number, end: number): Promise<Uint8Array | undefined> {
+    const read = async (signal: AbortSignal) => {
+      const body = await this.#driver.range(path, start, end, signal)
+      if (!body) return undefined
+      const bytes = new Uint8Array(end - start)
+      let length = 0
+      // A body that is read to its end leaves the connection open for the next request.
+      for await (const chunk of body) {
+        bytes.set(chunk.subarray(0, bytes.length - length), length)
+        length += chunk.length
+        if (length > bytes.length) break
+      }
+      return bytes.subarray(0, length)
+    }
+    return this.#call(path, 'read', read, (end - start) / SLOW_BYTES_PER_MS)
+  }
+
   /** Creates or replaces a file. Readers see the old or the new content, never a part. */
   write(path: string, bytes: Uint8Array, headers?: BlobHeaders): Promise<void> {
     const write = (signal: AbortSignal) => this.#driver.write(path, bytes, headers, signal)
-    return this.#call('', 'written', write, bytes.length / UPLOAD_BYTES_PER_MS)
+    return this.#call('', 'written', write, bytes.length / SLOW_BYTES_PER_MS)
   }
 
   /** Removes a file, if it exists. */

@@ -42,13 +42,21 @@ export class Directory implements Driver {
   }
 
   async open(path: string): Promise<DriverBlob | undefined> {
-    const opened = await openRegularFile(this.prefix + path).catch((error: unknown) => {
-      if (NO_FILE.includes(systemCode(error))) return undefined
-      throw error
-    })
+    const opened = await openIfThere(this.prefix + path)
     if (!opened) return undefined
     const { file, size } = opened
     return { size, read: async (from) => chunksOf(file, from), close: () => file.close() }
+  }
+
+  async range(path: string, start: number, end: number): Promise<Uint8Array[] | undefined> {
+    const opened = await openIfThere(this.prefix + path)
+    if (!opened) return undefined
+    try {
+      const bytes = Buffer.allocUnsafeSlow(Math.max(0, Math.min(end, opened.size) - start))
+      return [bytes.subarray(0, (await opened.file.read(bytes, 0, bytes.length, start)).bytesRead)]
+    } finally {
+      await opened.file.close()
+    }
   }
 
   async write(path: string, bytes: Uint8Array): Promise<void> {
@@ -96,6 +104,13 @@ export class Directory implements Driver {
 }
 
 const slashed = (path: string) => path.replaceAll(sep, '/')
+
+function openIfThere(path: string): Promise<{ file: FileHandle; size: number } | undefined> {
+  return openRegularFile(path).catch((error: unknown) => {
+    if (NO_FILE.includes(systemCode(error))) return undefined
+    throw error
+  })
+}
 
 /** Whoever can write a file can also set its modification time back, but not its change time. */
 async function versionOf(path: string): Promise<string | undefined> {

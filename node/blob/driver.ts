@@ -43,6 +43,13 @@ export interface Driver {
   readonly isLocal: boolean
   list(directory: string, isDeep: boolean, token: string | undefined, signal: AbortSignal): Promise<Page>
   open(path: string, signal: AbortSignal): Promise<DriverBlob | undefined>
+  /** The bytes from `start` up to `end`, in one request. Undefined if there is no such file. They may be more or fewer. */
+  range(
+    path: string,
+    start: number,
+    end: number,
+    signal: AbortSignal,
+  ): Promise<AsyncIterable<Uint8Array> | Iterable<Uint8Array> | undefined>
   write(path: string, bytes: Uint8Array, headers: BlobHeaders | undefined, signal: AbortSignal): Promise<void>
   remove(path: string, signal: AbortSignal): Promise<void>
   /** For stores in which an empty directory would remain. */

@@ -69,6 +69,15 @@ export async function openS3(url: string): Promise<Driver> {
       }
     },
 
+    async range(path, start, end, abortSignal) {
+      const command = new sdk.GetObjectCommand({ ...object(path), Range: `bytes=${start}-${end - 1}` })
+      return client.send(command, { abortSignal }).then(bodyOf, (error: unknown) => {
+        if (error instanceof Error && ABSENT.includes(error.name)) return undefined
+        if (error instanceof Error && error.name === 'InvalidRange') return []
+        throw error
+      })
+    },
+
     async write(path, Body, headers, abortSignal) {
       const content = { Body, ContentType: headers?.type, CacheControl: headers?.cacheControl }
       await client.send(new sdk.PutObjectCommand({ ...object(path), ...content }), { abortSignal })

@@ -36,14 +36,23 @@ export function pointerTo(file: string, block: Uint8Array): BlockPointer {
   const { leaves } = decodeLeaves(block, BLOCK_ENTRIES_MAX + 1)
   const rows = Buffer.alloc(leaves.length * ROW_BYTES)
   let start = 0
-  for (const place of leaves.keys()) {
-    const next = leaves[place + 1]
-    const end = next ? next.byteOffset - block.byteOffset - LENGTH_BYTES : block.length
+  for (const [place, end] of pieceEnds(block, leaves).entries()) {
     rows.writeUInt32BE(end, place * ROW_BYTES)
     rows.writeUInt32BE(crc32(block.subarray(start, end)), place * ROW_BYTES + 4)
     start = end
   }
   return { file, blockHash: leafHash(leaves.at(-1)!), rows }
+}
+
+/** Where each leaf or hole of a block ends. `leaves` must be views of `block`. */
+export function pieceEnds(
+  block: Uint8Array,
+  leaves = decodeLeaves(block, BLOCK_ENTRIES_MAX + 1).leaves,
+): number[] {
+  return leaves.map((_, place) => {
+    const next = leaves[place + 1]
+    return next ? next.byteOffset - block.byteOffset - LENGTH_BYTES : block.length
+  })
 }
 
 export function encodePointer({ file, blockHash, rows }: BlockPointer): Uint8Array {
