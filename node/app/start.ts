@@ -17,6 +17,7 @@ import { verifyQueue } from '../crypto/verify-queue.ts'
 import { FEATURES } from '../features/list.ts'
 import { type NodeSettings, SCRUB_HOURS } from '../folder/config-file.ts'
 import { keepEvidence, keepReason, readEvidenceFolder } from '../folder/evidence-folder.ts'
+import { recordFingerprints, refuseCorruptFiles } from '../folder/fingerprints.ts'
 import {
   checkConfig,
   FILES,
@@ -140,6 +141,7 @@ async function startOnce(
   onOut: (why: 'removed' | 'keys-replaced') => void,
 ): Promise<RunningNode> {
   useNativeCode()
+  await refuseCorruptFiles(dir)
   const upgraded = await upgradeFolder(dir)
   const { file, config, genesis } = await readNodeFolder(dir)
   const features = options.features ?? FEATURES
@@ -159,12 +161,17 @@ async function startOnce(
       await close().catch((error: unknown) => logger.error({ error: errorMessage(error) }, 'stopping'))
     }
   }
+  const fingerprint = () =>
+    recordFingerprints(dir).catch((error: unknown) =>
+      logger.warn({ error: errorMessage(error) }, `${FILES.fingerprints} could not be written`),
+    )
   let isUp = false
   const closeInOrder = async () => {
     // A node that did not start logs no stop; the error explains it.
     if (!isUp) return closeAll()
     logger.info('the node is stopping')
     await closeAll()
+    await fingerprint()
     logger.info('the node has stopped')
   }
   // Later calls wait for the same stop, such as that of an operator after a fatal error.
@@ -375,6 +382,8 @@ async function startOnce(
     const reloads = new SerialQueue()
     const reload = () =>
       reloads.run(async () => {
+        await refuseCorruptFiles(dir)
+        await fingerprint()
         const problems = await Promise.all([tokenFile.reload(), tls?.look()])
         const reloaded = await reloadSettings()
         await runFollowers()
@@ -410,6 +419,7 @@ async function startOnce(
       await stopping
       await closeAll()
     }
+    await fingerprint()
     isUp = true
     const facts = {
       rpcUrl,

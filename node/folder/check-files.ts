@@ -1,20 +1,23 @@
 /** The part of fsck for the files of a data directory outside the ledger's store. It changes none of them. */
 import { existsSync } from 'node:fs'
 import { readdir, readFile } from 'node:fs/promises'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { keyId } from '../../src/crypto/keys.ts'
 import type { PublicKey } from '../../src/crypto/suite.ts'
 import { errorCode, errorMessage } from '../../src/errors.ts'
 import type { Membership } from '../../src/ledger/membership.ts'
 import { gatewayName } from '../api/own-event.ts'
+import { givenPassphrase } from '../crypto/given-passphrase.ts'
 import { keyPlace } from '../crypto/keyfile.ts'
 import { openSigner } from '../crypto/open-key.ts'
-import { slotState } from '../platform/checked-slots.ts'
+import { recordState, slotState } from '../platform/checked-slots.ts'
 import { openKeyFile } from '../platform/key-file.ts'
 import { verifyState } from '../platform/state-json.ts'
 import type { Findings } from '../store/finding.ts'
 import { inspectLevel } from '../store/level.ts'
 import type { MemberHistory } from '../store/member-history.ts'
+import { corruptEvidence } from './evidence-folder.ts'
+import { CHANGED_UNNOTICED, compareFingerprints } from './fingerprints.ts'
 import { FILES, readTokens } from './layout.ts'
 
 export interface FilesTask {
@@ -32,15 +35,28 @@ const DEPTH_MAX = 3
 const LEDGER_STORE = new RegExp(`^${FILES.store}(?:$|\\.)`)
 const STATE_FILE = /^(?:retention|(?:alerts|mirrors|webhooks)[/\\].+)\.json$/
 const ERASURE_KEYS = join('vault', 'keys')
+const QKD_KEYS = /^qkd[/\\]store[/\\]keys-(?!.*\.damaged$)/
 
 export async function checkOtherFiles(task: FilesTask): Promise<void> {
   await checkDirectory(task, '', 0)
+  await checkFingerprints(task)
   await checkKeys(task)
   const tokens = join(task.dir, FILES.tokens)
   await readTokens(tokens).catch((error: unknown) => {
     if (errorCode(error) !== 'folder-damaged') return
     task.findings.add('setup', FILES.tokens, `is not usable: ${errorMessage((error as Error).cause)}`)
   })
+}
+
+async function checkFingerprints({ dir, findings }: FilesTask): Promise<void> {
+  const { isLost, corrupt } = await compareFingerprints(dir)
+  if (isLost) findings.add('feature', FILES.fingerprints, 'is corrupt')
+  const evidence = (await corruptEvidence(join(dir, FILES.evidence))).map((name) =>
+    join(FILES.evidence, name),
+  )
+  for (const file of evidence) findings.add('feature', file, 'is corrupt')
+  for (const file of corrupt.filter((each) => !evidence.includes(each)))
+    findings.add(dirname(file) === FILES.evidence ? 'feature' : 'setup', file, CHANGED_UNNOTICED)
 }
 
 async function checkDirectory(task: FilesTask, path: string, depth: number): Promise<void> {
@@ -50,7 +66,8 @@ async function checkDirectory(task: FilesTask, path: string, depth: number): Pro
   if (entries.some(({ name }) => /^(?:CURRENT|MANIFEST-\d+)$/.test(name))) return checkStore(task, path)
   for (const entry of entries) {
     const file = join(path, entry.name)
-    if (file === ERASURE_KEYS) await checkErasureKeys(task)
+    if (file === ERASURE_KEYS) await checkSlots(task, file, slotState)
+    else if (QKD_KEYS.test(file)) await checkSlots(task, file, recordState)
     else if (STATE_FILE.test(file)) {
       if (!isIntactState(await readFile(join(dir, file)))) findings.add('feature', file, 'is corrupt')
     } else if (!entry.isFile() && depth < DEPTH_MAX && !LEDGER_STORE.test(file)) {
@@ -78,16 +95,19 @@ function isIntactState(bytes: Uint8Array): boolean {
   }
 }
 
-async function checkErasureKeys({ dir, findings }: FilesTask): Promise<void> {
-  const file = await openKeyFile(join(dir, ERASURE_KEYS))
+async function checkSlots(
+  { dir, findings }: FilesTask,
+  path: string,
+  stateOf: typeof slotState,
+): Promise<void> {
+  const file = await openKeyFile(join(dir, path))
   for (const [number, slot] of await file.read().finally(() => file.close())) {
-    if (slotState(slot) === 'corrupt')
-      findings.add('feature', ERASURE_KEYS, `has a corrupt key in slot ${number}`)
+    if (stateOf(slot) === 'corrupt') findings.add('feature', path, `has a corrupt key in slot ${number}`)
     slot.fill(0)
   }
 }
 
-/** A key file has no checksum, so it is compared with the membership. Encrypted and outside keys are checked at the start. */
+/** A key file has no checksum, so it is compared with the membership. An encrypted one needs its passphrase for that. */
 async function checkKeys({ dir, name, members, findings }: FilesTask): Promise<void> {
   const namedBy: Record<string, (membership: Membership) => PublicKey | undefined> = {
     [FILES.nodeKey]: ({ nodeByName }) => nodeByName.get(name)?.nodeKey,
@@ -96,10 +116,12 @@ async function checkKeys({ dir, name, members, findings }: FilesTask): Promise<v
   }
   const unknown: string[] = []
   let known = 0
+  const passphrase = await givenPassphrase()
   for (const [file, keyIn] of Object.entries(namedBy)) {
     const path = join(dir, file)
-    if (!existsSync(path) || (await keyPlace(path)) !== 'plain') continue
-    const signer = await openSigner(path, undefined).catch((error: unknown) => {
+    const place = existsSync(path) ? await keyPlace(path) : undefined
+    if (place === undefined || (place === 'encrypted' && !passphrase)) continue
+    const signer = await openSigner(path, async () => passphrase).catch((error: unknown) => {
       findings.add('setup', file, `is not usable: ${errorMessage((error as Error).cause ?? error)}`)
     })
     if (!signer || !members?.some((membership) => keyIn(membership) !== undefined)) continue

@@ -22,6 +22,7 @@ import { systemCode } from '../platform/system-code.ts'
 /** Only the operator may read the files, and decides whom to show them. */
 const FILE_MODE = 0o600
 const HASH_DIGITS = 32
+const HASH_IN_NAME = new RegExp(`-([0-9a-f]{${HASH_DIGITS}})\\.json$`)
 
 export interface EvidenceFile {
   readonly path: string
@@ -46,6 +47,28 @@ export async function readEvidenceFolder(dir: string): Promise<EvidenceFile[]> {
   return files
 }
 
+/** The names of the files in `dir` whose content does not have the hash in their name. */
+export async function corruptEvidence(dir: string): Promise<string[]> {
+  const corrupt: string[] = []
+  for (const name of (await readdir(dir).catch(() => [])).sort()) {
+    const named = HASH_IN_NAME.exec(name)?.[1]
+    if (named === undefined) continue
+    if ((await hashOfFile(dir, name).catch(() => undefined)) !== named) corrupt.push(name)
+  }
+  return corrupt
+}
+
+async function hashOfFile(dir: string, name: string): Promise<string> {
+  const bytes = await readFile(join(dir, name))
+  if (isEvidenceName(name)) return hashOf(bytes)
+  const { time: _, ...reason } = JSON.parse(bytes.toString())
+  return hashOf(utf8(JSON.stringify(reason)))
+}
+
+function hashOf(bytes: Uint8Array): string {
+  return toHex(sha256(bytes)).slice(0, HASH_DIGITS)
+}
+
 function accusedIn(name: string, { kind }: Evidence): string | undefined {
   const rest = name.startsWith(`${kind}-`) ? name.slice(kind.length + 1) : ''
   return /^(.+)-[0-9a-f]+\.json$/.exec(rest)?.[1]
@@ -65,7 +88,7 @@ export async function keepReason(dir: string, error: unknown, now: number): Prom
   const facts = error instanceof QatError ? error.facts : {}
   const reason = { code: errorCode(error), message: errorMessage(error), facts }
   // The name does not depend on the time, so a node that restarts and fails repeatedly writes one file.
-  const name = toHex(sha256(utf8(JSON.stringify(reason)))).slice(0, HASH_DIGITS)
+  const name = hashOf(utf8(JSON.stringify(reason)))
   const report = { time: formatInstant(now), ...reason }
   return write(dir, `stopped-${name}.json`, utf8(`${JSON.stringify(report, undefined, 2)}\n`))
 }

@@ -12,6 +12,7 @@
  *     cursors/          how far features have read other systems, and the index of counts (kernel/cursors.ts)
  *     <feature>/        files of a feature, such as those of the simulated KME in qkd/
  *     member.json, gateway.json     only after `qat node join`: the records that an admin submits to admit the node
+ *     fingerprints.json hashes of the files that have no checksum of their own (fingerprints.ts)
  *     evidence/         evidence against validators, and why the node stopped (evidence-folder.ts)
  */
 
@@ -55,6 +56,7 @@ export const FILES = {
   gateway: 'gateway.json',
   store: 'store',
   evidence: 'evidence',
+  fingerprints: 'fingerprints.json',
 } as const
 
 /** The name of the configuration in early releases. It has the same settings, and JSON is valid YAML. */

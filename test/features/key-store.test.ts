@@ -19,7 +19,7 @@ describe('the key store of a node', () => {
     return { kv, slots, store: await KeyStore.open(kv, slots) }
   }
 
-  it('adds checksums to the keys of an earlier release, and refuses a corrupt key', async () => {
+  it('adds checksums to the keys of an earlier release', async () => {
     const { kv, slots, store } = await setUp()
     const kept = record('anna', 1)
     await store.keep(kept)
@@ -27,9 +27,43 @@ describe('the key store of a node', () => {
     await slots.write(new Map([...written].map(([slot, bytes]) => [slot, bytes.slice(0, 32)])))
     assert.deepEqual(await (await KeyStore.open(kv, slots)).get(keyRecordId(kept)), kept)
     assert.deepEqual(await slots.read(), written)
-    written.get(1)[5] ^= 1
-    await slots.write(written)
-    await assert.rejects(KeyStore.open(kv, slots), { code: 'store-damaged', message: /slot 1/ })
+  })
+
+  it('repairs one changed byte in a key, a checksum, the padding or an erased slot', async () => {
+    const { kv, slots, store } = await setUp()
+    const kept = record('anna', 1)
+    await store.keep(kept)
+    const written = structuredClone(await slots.read())
+    for (const [slot, at] of [
+      [0, 1],
+      [1, 2],
+      [1, 40],
+      [1, 127],
+      [7, 3],
+    ]) {
+      const bytes = written.get(slot)?.slice() ?? new Uint8Array(128)
+      bytes[at] ^= 0x5a
+      await slots.write(new Map([[slot, bytes]]))
+      const reported = []
+      const again = await KeyStore.open(kv, slots, (...found) => reported.push(found))
+      assert.deepEqual(await again.get(keyRecordId(kept)), kept)
+      assert.deepEqual(await slots.read(), written)
+      assert.deepEqual(reported, [[slot, true]])
+    }
+  })
+
+  it('refuses only the person whose key is beyond repair, and still erases that person', async () => {
+    const { kv, slots, store } = await setUp()
+    const [lost, other] = [record('anna', 1), record('otto', 1)]
+    for (const each of [lost, other]) await store.keep(each)
+    await slots.write(new Map([[1, (await slots.read()).get(1).fill(1, 0, 8)]]))
+    const again = await KeyStore.open(kv, slots)
+    assert.deepEqual(await again.get(keyRecordId(other)), other)
+    await assert.rejects(again.get(keyRecordId(lost)), { code: 'store-damaged', message: /slot 1/ })
+    await assert.rejects(again.keep(record('anna', 2)), { code: 'store-damaged' })
+    await again.erase('anna', [], Date.parse(at(5)))
+    assert.ok(!slots.map.has(1))
+    assert.ok(await again.keep(record('anna', 6)))
   })
 
   it('erases all records of a person, and leaves those of others', async () => {

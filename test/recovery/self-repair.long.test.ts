@@ -1,8 +1,11 @@
 /** Real nodes meet corrupt files: block files are repaired while the node serves, and fsck names all other files. */
 import assert from 'node:assert/strict'
-import { readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { readdir, readFile, rm, stat, utimes, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { startNode } from '../../node/app/start.ts'
+import { createClient } from '../../node/client/transport.ts'
+import { makeObserverFolder } from '../../node/folder/observer.ts'
+import { readGenesis } from '../../src/ledger/genesis.ts'
 import { blockFilesOf } from '../store/fixture.ts'
 import {
   envelopeJson,
@@ -61,6 +64,38 @@ describe('a node with corrupt files', function () {
     assert.match(metrics, /^qat_store_repairs_total\{kind="block".*\} [45]$/m)
   })
 
+  it('repairs the blocks of an observer from its upstream node', async () => {
+    const dir = join(cluster.dir, 'observer')
+    const { block: genesis, membership } = readGenesis(
+      await readFile(join(cluster.folder('alpha'), 'genesis.block')),
+    )
+    await makeObserverFolder({
+      dir,
+      genesis: genesis.bytes,
+      genesisId: genesis.id,
+      membership,
+      rpc: { port: 0 },
+    })
+    const sources = [{ rpc: cluster.url('alpha') }]
+    const start = () => startNode(dir, { sources, logLevel: 'silent', rpc: { openReads: true } })
+    const id = await submit(25_000)
+    const observer = await start()
+    try {
+      const { call } = createClient(observer.rpcUrl)
+      const { finalSize } = cluster.running('delta').status()
+      await until(() => observer.status().finalSize >= finalSize, STEP_MS)
+      const files = await blockFilesOf(join(dir, 'store'))
+      await rm(join(dir, 'store', 'blocks'), { recursive: true })
+      await call('entry.get', { id }).catch(() => {})
+      const restored = () => blockFilesOf(join(dir, 'store')).catch(() => [])
+      await until(async () => (await restored()).length >= files.length, STEP_MS)
+      await until(async () => (await call('cluster.status')).store.corruptBlocks === 0, STEP_MS)
+      assert.equal((await call('entry.get', { id })).status, 'final')
+    } finally {
+      await observer.stop()
+    }
+  })
+
   it('is found intact by fsck afterwards, which names a changed key and a changed cursor', async () => {
     await cluster.stop('delta')
     const fsck = () => operator.shell(`qat node fsck ${cluster.folder('delta')}`)
@@ -76,6 +111,23 @@ describe('a node with corrupt files', function () {
     assert.match(stdout, /- retention\.json is corrupt.*- cosigner\.key is not/s)
     await writeFile(key, original)
     await rm(join(cluster.folder('delta'), 'retention.json'))
+  })
+
+  it('does not start with settings that the disk has changed, and starts after an edit', async () => {
+    const path = join(cluster.folder('delta'), 'qat.yaml')
+    const { atimeMs, mtimeMs } = await stat(path)
+    // A whole second is not compared.
+    const modified = Math.floor(mtimeMs / 1_000) + 0.5
+    await utimes(path, atimeMs / 1_000, modified)
+    await cluster.start('delta')
+    await cluster.stop('delta')
+    await change(path, () => 5)
+    await utimes(path, atimeMs / 1_000, modified)
+    await assert.rejects(cluster.start('delta'), /qat\.yaml has changed although.*"touch"/)
+    const { code, stdout } = await operator.shell(`qat node fsck ${cluster.folder('delta')}`)
+    assert.equal(code, 4)
+    assert.match(stdout, /- qat\.yaml has changed although/)
+    await change(path, () => 5)
   })
 
   it('stops when a read meets a corrupt table, and keeps its keys after a repair', async () => {

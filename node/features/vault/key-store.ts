@@ -25,7 +25,7 @@ import { type ErasedPerson, erasureId, readErasedPerson } from '../../../src/led
 import { ENTRY_BYTES_MAX, HASH_BYTES } from '../../../src/limits.ts'
 import { sealing } from '../../crypto/sealing.ts'
 import type { Kv } from '../../kernel/kernel.ts'
-import { checkedSlot, KEY_BYTES, slotState } from '../../platform/checked-slots.ts'
+import { checkedSlot, KEY_BYTES, recoverKey, slotState } from '../../platform/checked-slots.ts'
 import type { KeySlots } from '../../platform/key-file.ts'
 import { SerialQueue } from '../../platform/serial-queue.ts'
 
@@ -39,32 +39,31 @@ const NOTHING = new Uint8Array(0)
 export class KeyStore {
   readonly #kv: Kv
   readonly #slots: KeySlots
-  readonly #keys: Map<number, Uint8Array>
+  readonly #keys = new Map<number, Uint8Array>()
+  /** Slots whose keys cannot be recovered. Only their groups are affected. */
+  readonly #corrupt = new Set<number>()
   /** Erasing and keeping the records of one person must not overlap. */
   readonly #writes = new SerialQueue()
   #nextSlot = 0
 
-  private constructor(kv: Kv, slots: KeySlots, keys: Map<number, Uint8Array>) {
+  private constructor(kv: Kv, slots: KeySlots) {
     this.#kv = kv
     this.#slots = slots
-    this.#keys = keys
-    for (const slot of keys.keys()) this.#nextSlot = Math.max(this.#nextSlot, slot + 1)
   }
 
-  /** Closes neither of both if it rejects. */
-  static async open(kv: Kv, slots: KeySlots): Promise<KeyStore> {
-    const found = await slots.read()
-    const keys = new Map([...found].map(([slot, bytes]) => [slot, bytes.slice(0, KEY_BYTES)] as const))
-    const store = new KeyStore(kv, slots, keys)
-    const slotsThatAre = (state: ReturnType<typeof slotState>) =>
-      [...found].flatMap(([slot, bytes]) => (slotState(bytes) === state ? slot : []))
-    const [[corrupt], unchecked] = [slotsThatAre('corrupt'), slotsThatAre('unchecked')]
-    if (corrupt !== undefined) {
-      const message = `The erasure key store has a corrupt key in slot ${corrupt}. Stop the node and run "qat node fsck" on its data directory.`
-      throw new QatError('store-damaged', message)
-    }
-    if (unchecked.length > 0) await store.#writeKeys(unchecked.map((slot) => [slot, keys.get(slot)!]))
-    if (!keys.has(HASH_SLOT)) {
+  /**
+   * Closes neither of both if it rejects.
+   * @param onCorrupt is told of each corrupt slot, and whether it was repaired
+   */
+  static async open(
+    kv: Kv,
+    slots: KeySlots,
+    onCorrupt: (slot: number, isRepaired: boolean) => void = () => {},
+  ): Promise<KeyStore> {
+    const store = new KeyStore(kv, slots)
+    await store.#readKeys(onCorrupt)
+    if (store.#corrupt.has(HASH_SLOT)) throw corruptKey(HASH_SLOT)
+    if (!store.#keys.has(HASH_SLOT)) {
       for await (const _ of kv.range({ ...under('G'), limit: 1 }))
         invariant(
           false,
@@ -74,6 +73,24 @@ export class KeyStore {
     }
     await store.#destroyDoomed()
     return store
+  }
+
+  async #readKeys(onCorrupt: (slot: number, isRepaired: boolean) => void): Promise<void> {
+    const rewritten: (readonly [number, Uint8Array])[] = []
+    for (const [slot, bytes] of await this.#slots.read()) {
+      const state = slotState(bytes)
+      const found = state === 'corrupt' ? recoverKey(bytes) : bytes.slice(0, KEY_BYTES)
+      if (state === 'corrupt') onCorrupt(slot, found !== undefined)
+      if (found === 'erased') {
+        await this.#slots.erase([slot])
+        continue
+      }
+      this.#nextSlot = Math.max(this.#nextSlot, slot + 1)
+      if (!found) this.#corrupt.add(slot)
+      else this.#keys.set(slot, found)
+      if (found && state !== 'intact') rewritten.push([slot, found])
+    }
+    if (rewritten.length > 0) await this.#writeKeys(rewritten)
   }
 
   /** Keeps a record. False if it is erased, or older than the erasure of its person: then nothing is kept. */
@@ -95,6 +112,13 @@ export class KeyStore {
     const value = await this.#kv.get(key('K', fromHex(id, HASH_BYTES)))
     const record = value && (await this.#open(value.subarray(0, HASH_BYTES), value.subarray(HASH_BYTES)))
     return record && readKeyRecord(parseJson(record, ENTRY_BYTES_MAX))
+  }
+
+  /** As `get`, but undefined if the record is corrupt, which must not prevent an erasure. */
+  readable(id: string): Promise<KeyRecord | undefined> {
+    return this.get(id).catch((error: unknown) =>
+      error instanceof CorruptKey ? undefined : Promise.reject(error),
+    )
   }
 
   async has(id: string): Promise<boolean> {
@@ -186,7 +210,7 @@ export class KeyStore {
     const writes: KvWrite[] = [{ key: key('T', person), value }]
     const later: KeyRecord[] = []
     for (const id of await this.#idsOf(person)) {
-      const record = (await this.#kv.get(key('X', fromHex(id)))) ? undefined : await this.get(id)
+      const record = (await this.#kv.get(key('X', fromHex(id)))) ? undefined : await this.readable(id)
       if (record && Date.parse(record.time) > untilMs) later.push(record)
       writes.push({ key: key('K', fromHex(id)) }, { key: key('P', person, fromHex(id)) })
     }
@@ -218,6 +242,7 @@ export class KeyStore {
     for (const slot of slots) {
       this.#keys.get(slot)?.fill(0)
       this.#keys.delete(slot)
+      this.#corrupt.delete(slot)
     }
     await this.#kv.write(
       doomed.map((found) => ({ key: found })),
@@ -268,15 +293,20 @@ export class KeyStore {
     }
   }
 
+  #keyIn(slot: number): Uint8Array | undefined {
+    if (this.#corrupt.has(slot)) throw corruptKey(slot)
+    return this.#keys.get(slot)
+  }
+
   #seal(slot: number, value: Uint8Array): Uint8Array {
     const nonce = sealing.random(NONCE_BYTES)
-    return concat(nonce, sealing.encrypt(this.#keys.get(slot)!, nonce, value, NOTHING))
+    return concat(nonce, sealing.encrypt(this.#keyIn(slot)!, nonce, value, NOTHING))
   }
 
   /** Undefined if the key of the group is destroyed. */
   async #open(group: Uint8Array, value: Uint8Array): Promise<Uint8Array | undefined> {
     const slot = await this.#kv.get(key('G', group))
-    const bytes = slot && this.#keys.get(fromU32(slot))
+    const bytes = slot && this.#keyIn(fromU32(slot))
     const [nonce, encrypted] = [value.subarray(0, NONCE_BYTES), value.subarray(NONCE_BYTES)]
     return bytes && sealing.decrypt(bytes, nonce, encrypted, NOTHING)
   }
@@ -284,6 +314,13 @@ export class KeyStore {
   #hash(kind: 'person' | 'erasure', name: string): Uint8Array {
     return new Uint8Array(createHmac('sha256', this.#keys.get(HASH_SLOT)!).update(`${kind} ${name}`).digest())
   }
+}
+
+class CorruptKey extends QatError<'store-damaged'> {}
+
+function corruptKey(slot: number): CorruptKey {
+  const message = `The erasure key store has a corrupt key in slot ${slot}. Stop the node and run "qat node fsck" on its data directory.`
+  return new CorruptKey('store-damaged', message)
 }
 
 const key = (kind: string, ...parts: readonly Uint8Array[]) => concat(utf8(kind), ...parts)

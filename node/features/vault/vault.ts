@@ -299,7 +299,7 @@ export class Vault {
     if (own) return own.subject
     // The record of a key proves whose it is.
     for (const key of keys) {
-      const record = await store.get(key)
+      const record = await store.readable(key)
       if (record) return record.subject
     }
     let silent = 0
@@ -360,7 +360,14 @@ export class Vault {
   async #openStore(): Promise<KeyStore> {
     const kv = await this.#kernel.openStore(join(FEATURE, 'records'))
     const slots = await openKeyFile(this.#keysPath)
-    const store = await KeyStore.open(kv, slots).catch(async (error: unknown) => {
+    const onCorrupt = (slot: number, isRepaired: boolean) =>
+      this.#kernel.logger.error(
+        { slot },
+        isRepaired
+          ? 'a corrupt key of the erasure key store was repaired; check the disk'
+          : 'a key of the erasure key store is corrupt; the node cannot serve the records under it',
+      )
+    const store = await KeyStore.open(kv, slots, onCorrupt).catch(async (error: unknown) => {
       await Promise.all([kv.close(), slots.close()])
       throw error
     })

@@ -14,7 +14,8 @@ import { sha256 } from '../../../../src/crypto/hash.ts'
 import { QatError } from '../../../../src/errors.ts'
 import type { Room } from '../../../../src/qkd/agreement.ts'
 import { KEY_BYTES, keyId } from '../../../../src/qkd/key-ids.ts'
-import { type KeySlots, SLOT_BYTES } from '../../../platform/key-file.ts'
+import { checkedRecord, recordState } from '../../../platform/checked-slots.ts'
+import type { KeySlots } from '../../../platform/key-file.ts'
 
 export class PoolError extends QatError<
   'insufficient-keys' | 'pool-damaged' | 'pool-closed' | 'stale-block'
@@ -284,29 +285,28 @@ export class KeyPool {
   }
 }
 
-// Format of a slot: 01, tag of the link (8 bytes), block u32, index u32, nonce ‖ AES-256-GCM(key) ‖ tag. The associated
-// data are link, block and index.
+// Format of a slot: 01, tag of the link (8 bytes), block u32, index u32, nonce ‖ AES-256-GCM(key) ‖ tag, and a checksum.
+// The associated data are link, block and index.
 const VERSION = 1
 const LINK_TAG_BYTES = 8
 const SEALED_BYTES = NONCE_BYTES + KEY_BYTES + TAG_BYTES
 
 function slotOf(sealKey: Uint8Array, link: string, { block, index, bytes }: Held): Uint8Array {
   const sealed = seal(sealKey, aad(link, block, index), bytes)
-  return new Writer().u8(VERSION).bytes(linkTag(link)).u32(block).u32(index).bytes(sealed).finish()
+  return checkedRecord(
+    new Writer().u8(VERSION).bytes(linkTag(link)).u32(block).u32(index).bytes(sealed).finish(),
+  )
 }
 
 function readSlot(slot: Uint8Array) {
   const reader = new Reader(slot)
-  if (reader.u8() !== VERSION) throw damaged()
-  const found = {
+  if (recordState(slot) === 'corrupt' || reader.u8() !== VERSION) throw damaged()
+  return {
     tag: reader.bytes(LINK_TAG_BYTES),
     block: reader.u32(),
     index: reader.u32(),
     sealed: reader.bytes(SEALED_BYTES),
   }
-  const rest = SLOT_BYTES - 1 - LINK_TAG_BYTES - 8 - SEALED_BYTES
-  if (reader.bytes(rest).some((byte) => byte !== 0)) throw damaged()
-  return found
 }
 
 function linkTag(link: string): Uint8Array {

@@ -1,0 +1,102 @@
+/**
+ * Detects corruption of files that cannot carry a checksum, because people edit them or other programs read them. The node
+ * records the SHA-256 of each in fingerprints.json. An edit changes the modification time of a file, and a failing disk does
+ * not.
+ */
+import { hash } from 'node:crypto'
+import { globSync } from 'node:fs'
+import { open, readFile, stat } from 'node:fs/promises'
+import { join, sep } from 'node:path'
+import { createFile, replaceFile } from '../platform/durable-file.ts'
+import { encodeState, verifyState } from '../platform/state-json.ts'
+import { FILES, FolderError } from './layout.ts'
+
+const WATCHED = [
+  FILES.config,
+  FILES.tokens,
+  FILES.sources,
+  '*.{key,pem,crt}',
+  '{next,spent,tls}/*.{key,pem,crt}',
+  'qkd/{*.key,*.pem,kme.json,store/pool.key}',
+  `${FILES.evidence}/*.json`,
+]
+
+export const CHANGED_UNNOTICED = 'has changed although its modification time has not'
+
+interface Fingerprint {
+  readonly modifiedMs: number
+  readonly size: number
+  readonly sha256: string
+}
+
+/** By path within the data directory. */
+type Fingerprints = Readonly<Record<string, Fingerprint>>
+
+export interface Comparison {
+  /** Whether fingerprints.json itself is corrupt, so that nothing was compared. */
+  readonly isLost: boolean
+  readonly corrupt: readonly string[]
+  /** What to record. A corrupt file keeps its earlier fingerprint. */
+  readonly files: Fingerprints
+}
+
+export async function compareFingerprints(dir: string): Promise<Comparison> {
+  const recorded = await readRecorded(dir)
+  const files: Record<string, Fingerprint> = {}
+  const corrupt: string[] = []
+  for (const path of globSync(WATCHED, { cwd: dir }).sort()) {
+    // Whoever needs a file that cannot be read reports that.
+    const now = await fingerprintOf(join(dir, path)).catch(() => undefined)
+    if (!now) continue
+    const before = recorded?.[path]
+    const isCorrupt =
+      before?.modifiedMs === now.modifiedMs && before.size === now.size && before.sha256 !== now.sha256
+    if (isCorrupt) corrupt.push(path)
+    files[path] = isCorrupt ? before : now
+  }
+  return { isLost: recorded === undefined, corrupt, files }
+}
+
+/** Throws FolderError if a file that the node depends on is corrupt. */
+export async function refuseCorruptFiles(dir: string): Promise<void> {
+  const { corrupt } = await compareFingerprints(dir)
+  const file = corrupt.find((path) => !path.startsWith(FILES.evidence + sep))
+  if (file === undefined) return
+  const path = join(dir, file)
+  const message = `${path} ${CHANGED_UNNOTICED}, so the disk may have corrupted it. Restore it from your copy. If its content is correct, run "touch" on it.`
+  throw new FolderError('folder-damaged', message, { path })
+}
+
+/** Records the files that are new or were edited. */
+export async function recordFingerprints(dir: string): Promise<void> {
+  const path = join(dir, FILES.fingerprints)
+  const bytes = encodeState({ files: (await compareFingerprints(dir)).files })
+  const before = await readFile(path).catch(() => undefined)
+  if (!before) await createFile(path, bytes, 0o600)
+  else if (!before.equals(bytes)) await replaceFile(path, bytes)
+}
+
+async function readRecorded(dir: string): Promise<Fingerprints | undefined> {
+  const bytes = await readFile(join(dir, FILES.fingerprints)).catch(() => undefined)
+  try {
+    return bytes ? JSON.parse(verifyState(bytes).toString()).files : {}
+  } catch {
+    return undefined
+  }
+}
+
+async function fingerprintOf(path: string): Promise<Fingerprint | undefined> {
+  // A key may be a named pipe, which must not be read here.
+  if (!(await stat(path)).isFile()) return undefined
+  const file = await open(path, 'r')
+  try {
+    const bytes = await file.readFile()
+    const sha256 = hash('sha256', bytes)
+    bytes.fill(0)
+    const modifiedMs = Math.round((await file.stat()).mtimeMs)
+    // Reproducible builds and some file systems give different contents the same whole second.
+    return modifiedMs % 1_000 === 0 ? undefined : { modifiedMs, size: bytes.length, sha256 }
+  } finally {
+    await file.close()
+  }
+}
