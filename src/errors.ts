@@ -88,6 +88,7 @@ export class ProofError extends QatError<
   | 'bad-inclusion'
   | 'bad-consistency'
   | 'bad-commitment'
+  | 'incomplete'
   | 'no-contradiction'
   | 'wrong-accused'
   | 'wrong-submitter'

@@ -12,6 +12,8 @@ export const PAYLOAD_TYPES = {
   change: 'application/vnd.quantum-audit-trail.change+json',
   /** A decision of the admins that does not concern the members: one CloudEvent, signed by the admin quorum. */
   decision: 'application/vnd.quantum-audit-trail.decision+json',
+  /** The record of an epoch: one CloudEvent, signed by a quorum of validators. Protocol version 2. */
+  epoch: 'application/vnd.quantum-audit-trail.epoch+json',
   seal: 'application/vnd.quantum-audit-trail.seal+json',
   /** Never a leaf: a node's announcement of its own state to its peers. */
   status: 'application/vnd.quantum-audit-trail.status+json',

@@ -1,17 +1,19 @@
 /** Reads any leaf of the tree: a submitted entry, or one of the ledger's own records. */
+
 import { keyId } from '../crypto/keys.ts'
 import type { PublicKey, SignatureSuite } from '../crypto/suite.ts'
 import { RefusedError } from '../errors.ts'
 import { decodeChange } from '../ledger/change.ts'
 import { decodeEnvelope, type Envelope } from '../ledger/dsse.ts'
 import { signatureCheck, verifyAll } from '../ledger/entry.ts'
+import { decodeEpochPayload } from '../ledger/epoch-record.ts'
 import { type Claim, readClaims } from '../ledger/event.ts'
 import { readParameters } from '../ledger/genesis.ts'
 import { decodeMember } from '../ledger/member.ts'
 import { PAYLOAD_TYPES } from '../ledger/payload-types.ts'
 import { decodeSeal } from '../ledger/seal.ts'
 
-export type LeafKind = 'entry' | 'change' | 'decision' | 'seal' | 'genesis' | 'member'
+export type LeafKind = 'entry' | 'change' | 'decision' | 'epoch' | 'seal' | 'genesis' | 'member'
 
 export interface Leaf {
   readonly kind: LeafKind
@@ -43,6 +45,9 @@ export function readLeaf(bytes: Uint8Array): Leaf {
     case PAYLOAD_TYPES.change:
       decodeChange(payload)
       return { kind: 'change', envelope, claims: [] }
+    case PAYLOAD_TYPES.epoch:
+      decodeEpochPayload(payload)
+      return { kind: 'epoch', envelope, claims: [] }
     case PAYLOAD_TYPES.decision:
       return { kind: 'decision', envelope, claims: readClaims(payloadType, payload) }
     default:

@@ -1,0 +1,112 @@
+/** The questions that a proof of completeness answers, and the rows of an epoch that each of them needs. */
+import { fromUtf8 } from '../bytes.ts'
+import { FormatError } from '../errors.ts'
+import { fields, type Json, oneOf, text } from '../json.ts'
+import {
+  KEY_KINDS,
+  KEYED_PAYLOAD_TYPES,
+  type KeyedLeaf,
+  keyedClaims,
+  nameKey,
+  subjectKey,
+  textKey,
+} from '../ledger/epoch-rows.ts'
+import { MEMBER_NAME_BYTES_MAX } from '../ledger/names.ts'
+import { matches } from '../ledger/pattern.ts'
+import { ATTRIBUTE_BYTES_MAX } from '../limits.ts'
+
+/** Asks for the entries that meet all of these conditions. It has at least one. */
+export type Question = {
+  /** Patterns, in which `*` matches any text. */
+  readonly source?: string
+  readonly type?: string
+  /** Exact texts. */
+  readonly subject?: string
+  /** A member's name, whichever keys it has had. */
+  readonly submitter?: string
+  /** Of the admins' leaves: member records, membership changes or decisions. */
+  readonly payloadType?: string
+}
+
+export const QUESTION_FIELDS = ['source', 'type', 'subject', 'submitter', 'payloadType'] as const
+export const QUESTIONS_MAX = 256
+
+/** Throws FormatError. */
+export function questionFromJson(value: Json | undefined): Question {
+  const given = fields(value, 'A question', [], QUESTION_FIELDS)
+  const names = QUESTION_FIELDS.filter((name) => Object.hasOwn(given, name))
+  if (names.length === 0) {
+    throw new FormatError('missing-field', `A question needs one of: ${QUESTION_FIELDS.join(', ')}.`)
+  }
+  const read = (name: keyof Question): string =>
+    name === 'payloadType'
+      ? oneOf(given[name], '"payloadType"', KEYED_PAYLOAD_TYPES)
+      : text(given[name], `"${name}"`, name === 'submitter' ? MEMBER_NAME_BYTES_MAX : ATTRIBUTE_BYTES_MAX)
+  return Object.fromEntries(names.map((name) => [name, read(name)]))
+}
+
+export function sameQuestion(a: Question, b: Question): boolean {
+  return QUESTION_FIELDS.every((name) => a[name] === b[name])
+}
+
+/** Whether one event meets the question's conditions on source, type and subject. */
+export function claimMatches(question: Question, claim: KeyedLeaf['claims'][number]): boolean {
+  return (
+    matches(question.source ?? '*', claim.source) &&
+    matches(question.type ?? '*', claim.type) &&
+    (question.subject === undefined || question.subject === claim.subject)
+  )
+}
+
+/** One condition of a question: a range of rows, and a test for those in it. */
+export interface Lookup {
+  readonly prefix: Uint8Array
+  /** For a key that begins with `prefix`. */
+  readonly accepts: (key: Uint8Array) => boolean
+  /** The sum of the counts that a leaf has in the accepted rows. */
+  readonly countIn: (leaf: KeyedLeaf) => number
+}
+
+export function lookupsOf({ source, type, subject, submitter, payloadType }: Question): Lookup[] {
+  const lookups: Lookup[] = []
+  const exact = (prefix: Uint8Array, countIn: Lookup['countIn']): void => {
+    lookups.push({ prefix, accepts: (key) => key.length === prefix.length, countIn })
+  }
+  if (source !== undefined || type !== undefined) lookups.push(pairLookup(source ?? '*', type ?? '*'))
+  if (subject !== undefined) exact(subjectKey(subject), (leaf) => countMatching({ subject }, leaf))
+  if (submitter !== undefined) {
+    exact(nameKey(KEY_KINDS.submitter, submitter), (leaf) =>
+      leaf.submitter === submitter ? keyedClaims(leaf).length : 0,
+    )
+  }
+  if (payloadType !== undefined) {
+    exact(nameKey(KEY_KINDS.payloadType, payloadType), (leaf) => Number(leaf.payloadType === payloadType))
+  }
+  return lookups
+}
+
+/** Takes the longer prefix, which usually has fewer rows. */
+function pairLookup(source: string, type: string): Lookup {
+  const bySource = pairPrefix(KEY_KINDS.source, source, type)
+  const byType = pairPrefix(KEY_KINDS.type, type, source)
+  const [prefix, outer, inner] =
+    byType.length > bySource.length ? [byType, type, source] : [bySource, source, type]
+  return {
+    prefix,
+    accepts(key) {
+      const [first, second, ...more] = fromUtf8(key.subarray(1)).split('\0')
+      if (second === undefined || more.length > 0)
+        throw new FormatError('bad-field', 'A row has an invalid key.')
+      return matches(outer, first!) && matches(inner, second)
+    },
+    countIn: (leaf) => countMatching({ source, type }, leaf),
+  }
+}
+
+function pairPrefix(kind: number, outer: string, inner: string): Uint8Array {
+  return textKey(kind, `${outer}\0${inner}`.split('*', 1)[0]!)
+}
+
+function countMatching(question: Question, leaf: KeyedLeaf): number {
+  return keyedClaims(leaf).filter((claim) => claimMatches(question, claim)).length
+}
