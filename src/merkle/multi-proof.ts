@@ -36,31 +36,41 @@ export function joinPaths(size: number, leaves: readonly ProvenLeaf[]): Subtree[
 
 /**
  * The inclusion path of each leaf of `leafHashes` (by index) in the tree of `size` leaves. Throws FormatError bad-proof
- * if `subtrees` lacks a hash that a path needs. The paths prove nothing until they are verified against a trusted root.
+ * unless `subtrees` are exactly those that the paths need. The paths prove nothing until they are verified against a
+ * trusted root.
  */
 export function splitPaths(
   size: number,
   leafHashes: ReadonlyMap<number, Uint8Array>,
   subtrees: readonly Subtree[],
 ): (index: number) => Uint8Array[] {
-  const hashes = new Map(subtrees.map(({ start, end, hash }) => [`${start}-${end}`, hash]))
+  const unused = new Map(subtrees.map(({ start, end, hash }) => [`${start}-${end}`, hash]))
+  const hashes = new Map<string, Uint8Array>()
   const known = [...leafHashes.keys()].sort((a, b) => a - b)
 
   function hashOf(start: number, end: number): Uint8Array {
     const name = `${start}-${end}`
-    const given = end - start === 1 ? (leafHashes.get(start) ?? hashes.get(name)) : hashes.get(name)
-    if (given) return given
-    // Only a subtree with one of the leaves in it can be computed, so a missing hash costs no long search.
-    if (end - start === 1 || !holdsOne(known, start, end)) {
-      throw new FormatError('bad-proof', `The proof lacks the hash of the leaves ${start} to ${end - 1}.`)
+    let hash: Uint8Array | undefined
+    if (!holdsOne(known, start, end)) {
+      hash = unused.get(name)
+      unused.delete(name)
+    } else if (end - start === 1) hash = leafHashes.get(start)
+    else {
+      const middle = start + splitPoint(end - start)
+      hash = nodeHash(hashOf(start, middle), hashOf(middle, end))
     }
-    const middle = start + splitPoint(end - start)
-    const hash = nodeHash(hashOf(start, middle), hashOf(middle, end))
+    if (!hash)
+      throw new FormatError('bad-proof', `The proof lacks the hash of the leaves ${start} to ${end - 1}.`)
     hashes.set(name, hash)
     return hash
   }
 
-  return (index) => siblings(index, size).map(({ start, end }) => hashOf(start, end))
+  // Every leaf takes part in the root, so a path that verifies authenticates all of them.
+  if (known.length > 0) hashOf(0, size)
+  if (unused.size > 0)
+    throw new FormatError('bad-proof', 'The proof has the hash of a subtree that no path needs.')
+  return (index) =>
+    siblings(index, size).map(({ start, end }) => hashes.get(`${start}-${end}`) ?? hashOf(start, end))
 }
 
 /** The ranges of leaves whose hashes make the inclusion path of `index`, the leaf's sibling first. */
