@@ -1,0 +1,76 @@
+/** Valid proofs with one seeded change of their bytes. */
+import { seededRandom } from '../../support/seeded-random.ts'
+import { type Case, fileOf, type Proof, rejected, same, withFiles } from '../case.ts'
+import {
+  ada,
+  bob,
+  cy,
+  ENTRY,
+  hybrid,
+  oneEntry,
+  PATH,
+  policyOf,
+  RECORDS,
+  SET,
+  UPDATES,
+  withWitnesses,
+} from '../ledger.ts'
+import { bytes } from '../signing.ts'
+import { archived, paged } from './containers.ts'
+import { afterRotation } from './updates.ts'
+
+const INSERTED = [...' \t\n\r\0"\\,:{}[]=+-/#0129aAeE.é\u00a0\u2028']
+
+export function* mutations(seed: string, count: number): Generator<Case> {
+  const random = seededRandom(seed)
+  const below = (limit: number) => Buffer.from(random(4)).readUInt32BE() % limit
+
+  /** Most bytes are those of keys and signatures, so three of four changes avoid long runs of base64. */
+  function mutate(original: Buffer): Buffer {
+    const text = original
+      .toString('latin1')
+      .replace(/(?<=[\w+/-]{8})[\w+/-]{60,}(?=[\w+/-]{4})/g, (run) => '\u0100'.repeat(run.length))
+    let at = below(original.length)
+    if (below(4) > 0) while (text[at] === '\u0100') at = below(original.length)
+    const [head, tail] = [original.subarray(0, at), original.subarray(at)]
+    const character = INSERTED[below(INSERTED.length)]!
+    const changes = [
+      () => bytes(head, Buffer.of(tail[0]! ^ (1 << below(8))), tail.subarray(1)),
+      () => bytes(head, character, tail.subarray(1)),
+      () => bytes(head, character, tail),
+      () => bytes(head, tail.subarray(1 + below(3))),
+      () => bytes(head, tail.subarray(0, 1 + below(80)), tail),
+    ]
+    const mutated = changes[below(changes.length)]!()
+    return mutated.equals(original) ? mutate(original) : mutated
+  }
+
+  const { tree, place } = oneEntry()
+  const [bundle, set] = [tree.bundle(place), tree.set([place])]
+  const validators = [ada, bob, cy].map(hybrid)
+  const rich = {
+    ...tree.bundle(place, [...tree.lines(validators), tree.witness('one.example')]),
+    policy: withWitnesses(policyOf(validators, 2), 1, 'one.example'),
+  }
+  const rotated = afterRotation()
+  const inFile = (proof: Proof, name: string) => () =>
+    withFiles(proof, { [name]: mutate(fileOf(proof, name)) })
+  const inPolicy = (proof: Proof) => () => ({ ...proof, policy: mutate(bytes(proof.policy!)) })
+  const whole = (proof: Proof) => () => ({ ...proof, content: mutate(proof.content as Buffer) })
+
+  // Every byte of an entry and its records is hashed. The other files have bytes that no signature covers.
+  const targets = [
+    ['entry', rejected, inFile(bundle, ENTRY)],
+    ['records', rejected, inFile(bundle, RECORDS)],
+    ['path', same, inFile(bundle, PATH)],
+    ['hybrid path', same, inFile(rich, PATH)],
+    ['updates', same, inFile(rotated, UPDATES)],
+    ['set', same, inFile(set, SET)],
+    ['policy', same, inPolicy(rich)],
+    ['policy with updates', same, inPolicy(rotated)],
+    ['archive', same, whole(archived(tree.bundle({ index: place.index })))],
+    ['page', same, whole(paged(set))],
+  ] as const
+  for (const [name, verdict, make] of targets)
+    for (let i = 0; i < count; i++) yield verdict(`${name} ${i}`, make())
+}
