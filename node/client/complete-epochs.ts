@@ -1,0 +1,99 @@
+/** Requests the epochs of a period from one node. Nothing here is verified: `listComplete` does that. Runs in browsers, too. */
+import { array, count, formatInstant, instant, type Json, type JsonObject, object } from '../../src/json.ts'
+import { type EpochRecord, epochRecordFromJson } from '../../src/ledger/epoch-record.ts'
+import {
+  COMPLETE_BYTES_MAX,
+  type EpochProof,
+  epochProofFromJson,
+  type Inquiry,
+} from '../../src/light/complete-file.ts'
+import { INDEX_MAX } from '../../src/limits.ts'
+import { WrongAnswer } from '../api/wrong-answer.ts'
+import { OperationError } from '../platform/operation-error.ts'
+import { readReply } from './replies.ts'
+
+/** Makes a JSON-RPC call. All calls must go to the same node. */
+export type Call = (method: string, params: JsonObject) => Promise<Json>
+
+/** Times are in ms since 1970. */
+export interface FetchedEpochs {
+  /** False under protocol version 1, which has no epochs. */
+  readonly isActive: boolean
+  /** The least `from` that can be proved; 0 if the epochs start at genesis. */
+  readonly earliest: number
+  /** The greatest `to` that can be proved now. The epochs end there if the period ends later. */
+  readonly reach: number | undefined
+  readonly epochs: readonly EpochProof[]
+  /** Epochs of the period whose rows were deleted with pruned entries. They are not in `epochs`. */
+  readonly gone: readonly EpochRecord[]
+  /** The index of the epoch leaf of the last of `epochs`. */
+  readonly leaf: number | undefined
+}
+
+/** Throws OperationError `usage` if the epochs do not fit into one proof. */
+export async function fetchEpochs(call: Call, { questions, from, to }: Inquiry): Promise<FetchedEpochs> {
+  const asked = { questions: [...questions], from: formatInstant(from), to: formatInstant(to) }
+  const epochs: EpochProof[] = []
+  const gone: EpochRecord[] = []
+  let [next, leaf]: (number | undefined)[] = []
+  for (let bytes = 0; ; ) {
+    const reply = await call('entry.complete', { ...asked, ...(next !== undefined && { next }) })
+    const page = readReply(reply, pageOf)
+    bytes += JSON.stringify(reply).length
+    if (bytes > COMPLETE_BYTES_MAX) {
+      throw new OperationError('usage', 'The list is too long for one proof. Prove shorter periods.')
+    }
+    for (const epoch of page.epochs) epochs.push(epoch)
+    for (const record of page.gone) gone.push(record)
+    leaf = page.leaf ?? leaf
+    const { isActive, earliest, reach } = page
+    if (page.next === undefined) return { isActive, earliest, reach, epochs, gone, leaf }
+    if (page.next <= (next ?? -1) || page.epochs.length + page.gone.length === 0) {
+      throw new WrongAnswer('Its pages of epochs do not advance.')
+    }
+    next = page.next
+  }
+}
+
+function pageOf(value: Json): FetchedEpochs & { readonly next: number | undefined } {
+  const { active, earliest, reach, epochs, gone, leaf, next } = object(value, 'The response')
+  return {
+    isActive: active === true,
+    earliest: earliest === undefined ? 0 : instant(earliest, '"earliest"'),
+    reach: reach === undefined ? undefined : instant(reach, '"reach"'),
+    epochs: array(epochs, '"epochs"', 0, INDEX_MAX).map(epochProofFromJson),
+    gone: array(gone, '"gone"', 0, INDEX_MAX).map(epochRecordFromJson),
+    leaf: leaf === undefined ? undefined : count(object(leaf, '"leaf"').index, '"index"'),
+    next: next === undefined ? undefined : count(next, '"next"'),
+  }
+}
+
+/** Shorter than the time that callers give each call. */
+const CLOSE_WAIT_MS = 5_000
+
+/**
+ * Has the ledger end its open epoch, unless final epochs reach `until` already. Without `until`, they will cover all
+ * that was ordered before the call. Returns how far they reach, or undefined under protocol version 1.
+ * @param onWait is called before each further attempt, with the wait that the node expects. It ends the wait by throwing.
+ */
+export async function closeEpoch(
+  call: Call,
+  until: number | undefined,
+  onWait: (waitMs: number) => Promise<void>,
+): Promise<number | undefined> {
+  const asked = { ...(until !== undefined && { until: formatInstant(until) }), timeoutMs: CLOSE_WAIT_MS }
+  for (;;) {
+    const { isActive, reach, waitMs } = readReply(await call('epoch.close', asked), closingOf)
+    if (!isActive || reach !== undefined) return reach
+    await onWait(waitMs)
+  }
+}
+
+function closingOf(value: Json): { isActive: boolean; reach: number | undefined; waitMs: number } {
+  const { active, closed, reach, waitMs } = object(value, 'The response')
+  return {
+    isActive: active === true,
+    reach: active === true && closed === true ? instant(reach, '"reach"') : undefined,
+    waitMs: waitMs === undefined ? 0 : count(waitMs, '"waitMs"'),
+  }
+}
