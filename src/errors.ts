@@ -95,6 +95,12 @@ export class ProofError extends QatError<
   | 'out-of-range'
   | 'bad-time'
   | 'after-now'
+  | 'other-ledger'
+  | 'no-anchor'
+  | 'not-covered'
+  | 'no-time-stamp'
+  | 'bad-time-stamp'
+  | 'compromised-key'
 > {}
 
 /**

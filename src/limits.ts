@@ -32,6 +32,9 @@ export const POLICY_UPDATES_MAX = 1_000
  * All policy updates together. One with four cosigners has about 30 kB. In base64 they still fit into one answer.
  */
 export const POLICY_UPDATES_BYTES_MAX = 33_554_432
+
+/** The anchors of a proof: 32 time stamps, each with a checkpoint certificate, a token and its chain. */
+export const ANCHORS_BYTES_MAX = 8_388_608
 /**
  * Two seals and a key have about 13 kB, two cosignatures with a full proof 14 kB. In base64, evidence still fits
  * into a leaf.

@@ -11,4 +11,16 @@ export const NODE_PLATFORM: Platform = {
     return verifierSuite()
   },
   inflate: async () => (await import('./proof-input.ts')).inflate,
+  async tokenCheck() {
+    const { readRoots, verifyToken } = await import('../crypto/time-stamp-token.ts')
+    return (pem) => {
+      const roots = readRoots(pem)
+      return (stamp, imprint) => {
+        const result = verifyToken(stamp, imprint, roots, Date.now())
+        if ('reason' in result) return result
+        const { beforeMs, authority, trustedBy } = result
+        return { beforeMs, authority, trustedBy }
+      }
+    }
+  },
 }

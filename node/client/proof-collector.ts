@@ -57,7 +57,7 @@ export async function collectProofs(
   }
 }
 
-function certifiedBy(value: Json): Certified {
+export function certifiedBy(value: Json): Certified {
   const { note, size } = object(value, 'The checkpoint')
   if (typeof note !== 'string') throw new TypeError('It lacks "note".')
   return { note, size: count(size, '"size"') }

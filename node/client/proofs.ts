@@ -1,6 +1,7 @@
 /** `prove` and `verify` of the client. */
 import { utf8 } from '../../src/bytes.ts'
 import { isSendersFault } from '../../src/errors.ts'
+import { readSavedCheckpoint } from '../../src/light/anchors.ts'
 import { BUNDLE_FILES, type Bundle } from '../../src/light/bundle.ts'
 import {
   HANDED_BYTES_MAX,
@@ -9,13 +10,14 @@ import {
   unpackProof,
 } from '../../src/light/handed-proof.ts'
 import type { Refusal } from '../../src/light/verify.ts'
+import { NO_POLICY } from '../../src/light/verify-saved.ts'
 import { parsePolicy } from '../../src/notes/policy.ts'
 import { OperationError } from '../platform/operation-error.ts'
 import { eventsInEnvelope } from './envelope-events.ts'
-import { fetchProof } from './fetch-proof.ts'
+import { fetchProof, type ProofRequest } from './fetch-proof.ts'
+import { type Knowledge, longTermOf, UNCONFIRMED } from './long-term.ts'
 import { notify } from './notice.ts'
 import { atOneNode } from './one-node.ts'
-import type { Selection } from './proof-entries.ts'
 import type { Proof, ProofSubject, ProveOptions, VerifiedProof, VerifyOptions } from './reader-types.ts'
 import { nameOf, paramsOf } from './reads.ts'
 import { needPolicy, type Session, targetOf } from './session.ts'
@@ -30,10 +32,11 @@ export async function prove(
 ): Promise<Proof> {
   const { policy, platform } = session
   const target = targetOf(session, options)
-  const selection = selectionOf(subject)
+  const selection = await requestOf(subject, session)
+  const at = parsed('at', options.at, readSavedCheckpoint)
   const suite = await platform.suite()
-  const { timeoutMs = PROVE_MS } = options
-  const how = { suite, timeoutMs, trusted: policy && parsePolicy(policy.text) }
+  const { timeoutMs = PROVE_MS, timeStamp } = options
+  const how = { suite, timeoutMs, at, timeStamp, trusted: policy && parsePolicy(policy.text) }
   const { files, ids, confirm } = await atOneNode(target, (node) => fetchProof(node, selection, how))
   const checking = { suite, signal: target.signal }
   await checkReceived(bundlesIn(files, files[BUNDLE_FILES.policy]!), ids, checking, confirm)
@@ -45,7 +48,9 @@ export async function prove(
   return { ids, files }
 }
 
-function selectionOf(subject: ProofSubject): Selection {
+async function requestOf(subject: ProofSubject, session: Session): Promise<ProofRequest> {
+  if (typeof subject === 'object' && 'renew' in subject)
+    return { renew: await filesOf(subject.renew, session) }
   if (typeof subject === 'object' && 'blocks' in subject) return subject
   if (typeof subject === 'object' && 'search' in subject) return { query: paramsOf(subject.search) }
   const names = [subject].flat().map(nameOf)
@@ -59,21 +64,56 @@ export async function verify(
   options: VerifyOptions = {},
 ): Promise<VerifiedProof> {
   const { platform } = session
-  const policy = utf8(needPolicy(session).text)
+  const knowledge = await knowledgeOf(options, session)
+  const policy = knowledge.checkpoint ? undefined : utf8(needPolicy(session).text)
   const { signal } = targetOf(session, options)
-  const files = 'files' in proof ? proof.files : await unpacked(proof, session)
-  const how = { suite: await platform.suite(), keys: options.keys, signal, refuse }
-  const entries = (await verifyEntries(bundlesIn(files, policy), how)).map(({ proven, envelope }) => {
-    return { id: proven.leafHash, index: proven.index, events: eventsInEnvelope(envelope), proven }
-  })
+  const files = await filesOf(proof, session)
+  const longTerm = usable(() => longTermOf(knowledge, files, policy))
+  const how = { suite: await platform.suite(), keys: options.keys, signal, longTerm, refuse }
+  const entries = (await verifyEntries(bundlesIn(files, policy ?? NO_POLICY), how)).map(
+    ({ proven, envelope }) => {
+      return { id: proven.leafHash, index: proven.index, events: eventsInEnvelope(envelope), proven }
+    },
+  )
   return { entries: [entries[0]!, ...entries.slice(1)] }
 }
 
-async function unpacked(bytes: Uint8Array, { platform }: Session): Promise<ProofFiles> {
-  if (bytes.length > HANDED_BYTES_MAX) throw unusable(`It has more than ${HANDED_BYTES_MAX} bytes.`)
-  const inflate = await platform.inflate()
+async function knowledgeOf(
+  { checkpoint, tsaRoots, compromised = [] }: VerifyOptions,
+  { platform }: Session,
+): Promise<Knowledge> {
+  const checkFor = tsaRoots === undefined ? undefined : await platform.tokenCheck?.()
+  if (tsaRoots !== undefined && !checkFor)
+    throw new OperationError('usage', 'tsaRoots: Time stamps cannot be verified in a browser.')
+  return {
+    checkpoint: parsed('checkpoint', checkpoint, readSavedCheckpoint),
+    checkToken: checkFor && parsed('tsaRoots', tsaRoots, checkFor),
+    compromised: compromised.map(({ key, since }) => ({ key, sinceMs: since.getTime() })),
+  }
+}
+
+/** Throws OperationError `usage`, which names the option. */
+function parsed<T>(option: string, text: string | undefined, parse: (text: string) => T): T | undefined {
+  if (text === undefined) return undefined
   try {
-    return unpackProof(bytes, inflate)
+    return parse(text)
+  } catch (cause) {
+    throw isSendersFault(cause)
+      ? new OperationError('usage', `${option}: ${cause.message}`, {}, { cause })
+      : cause
+  }
+}
+
+async function filesOf(proof: Pick<Proof, 'files'> | Uint8Array, { platform }: Session): Promise<ProofFiles> {
+  if ('files' in proof) return proof.files
+  if (proof.length > HANDED_BYTES_MAX) throw unusable(`It has more than ${HANDED_BYTES_MAX} bytes.`)
+  const inflate = await platform.inflate()
+  return usable(() => unpackProof(proof, inflate))
+}
+
+function usable<T>(read: () => T): T {
+  try {
+    return read()
   } catch (cause) {
     throw isSendersFault(cause) ? unusable(cause.message, cause.code) : cause
   }
@@ -108,5 +148,7 @@ function refuse(refusal: Refusal): Error {
   if (code === 'file') return unusable(`${BUNDLE_FILES[part!]} is corrupt. ${reason}`, step)
   if (code === 'verification-failed')
     return new OperationError(code, `The proof is invalid. ${reason}`, { step })
+  if (UNCONFIRMED[step])
+    return new OperationError(code, `Nothing is verified. ${reason}`, { step, unfit: UNCONFIRMED[step] })
   return new OperationError(code, `Nothing is verified. ${UNDECIDED[unfit!]} ${reason}`, { step, unfit })
 }

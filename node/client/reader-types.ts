@@ -146,10 +146,16 @@ export type ProofSubject =
   | readonly (string | number)[]
   | { readonly search: Search }
   | { readonly blocks: readonly [first: number, last: number] }
+  /** The entries of an older proof, also pruned ones: its files, or the bytes of an archive or a page. */
+  | { readonly renew: Pick<Proof, 'files'> | Uint8Array }
 
 export interface ProveOptions extends CallOptions {
   /** How long to wait for the entries to become final. The default is 60,000. */
   readonly timeoutMs?: number | undefined
+  /** The text of a checkpoint that the verifier has saved. The proof then also verifies against it. */
+  readonly at?: string | undefined
+  /** Adds RFC 3161 time stamps that cover the entries. Throws `not-found` if the ledger has none. */
+  readonly timeStamp?: boolean | undefined
 }
 
 export interface Proof {
@@ -162,6 +168,15 @@ export interface Proof {
 export interface VerifyOptions extends CallOptions {
   /** Accepts only entries that one of these public keys has signed. */
   readonly keys?: readonly PublicKey[] | undefined
+  /** The text of a checkpoint that you have saved. It replaces the policy, and no validator's key is trusted. */
+  readonly checkpoint?: string | undefined
+  /** Requires a time stamp by an authority under these root certificates, in PEM. Not available in browsers. */
+  readonly tsaRoots?: string | undefined
+  /**
+   * Keys whose signatures count only if they are provably older than `since`. `key` is a key id, or the name of a validator
+   * or witness for its key in the policy.
+   */
+  readonly compromised?: readonly { readonly key: string; readonly since: Date }[] | undefined
 }
 
 export interface VerifiedProof {

@@ -62,6 +62,7 @@ const BLOCKS = is(
 )
 const SUBJECT: Shape = (value, name) => {
   if (OBJECT(value, name) !== undefined) return oneOrMany(ENTRY)(value, name)
+  if ('renew' in (value as object)) return only({ renew: PROOF })(value, name)
   return only('blocks' in (value as object) ? { blocks: BLOCKS } : { search: searchOf(SEARCH) })(value, name)
 }
 const PROOF: Shape = (value, name) =>
@@ -72,6 +73,14 @@ const options = (members: Readonly<Record<string, Shape>> = {}) =>
   optional(only({ ...members, signal: SIGNAL }))
 const READING = options({ linearizable: optional(BOOLEAN) })
 const TIMED = options({ timeoutMs: TIMEOUT })
+const PROVING = options({ timeoutMs: TIMEOUT, at: optional(STRING), timeStamp: optional(BOOLEAN) })
+const DATE = is('a valid Date', (value) => value instanceof Date && !Number.isNaN(value.getTime()))
+const VERIFYING = options({
+  keys: KEYS,
+  checkpoint: optional(STRING),
+  tsaRoots: optional(STRING),
+  compromised: optional(listOf(only({ key: STRING, since: DATE }))),
+})
 
 /** A reversed range is refused, because its empty result would look as if nothing had happened. */
 function searchOf(members: Shapes<Search>): Shape {
@@ -106,11 +115,11 @@ export function readerOf(session: Session): LedgerReader {
       yield* (await reads()).watch(filter, how)
     },
     async prove(entries, how) {
-      checkArguments('prove', [entries, how], { entries: SUBJECT, options: TIMED })
+      checkArguments('prove', [entries, how], { entries: SUBJECT, options: PROVING })
       return (await import('./proofs.ts')).prove(session, entries, how)
     },
     async verify(proof, how) {
-      checkArguments('verify', [proof, how], { proof: PROOF, options: options({ keys: KEYS }) })
+      checkArguments('verify', [proof, how], { proof: PROOF, options: VERIFYING })
       return (await import('./proofs.ts')).verify(session, proof, how)
     },
     verified: {

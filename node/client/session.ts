@@ -1,5 +1,6 @@
 /** What all methods of one connection share. */
 import type { SignatureSuite } from '../../src/crypto/suite.ts'
+import type { TokenCheck } from '../../src/light/standing.ts'
 import type { Inflate } from '../../src/light/zip.ts'
 import { COUNT, FUNCTION, is, isBytes, oneOrMany, optional, type Shape, STRING } from '../../src/shape.ts'
 import type { httpRequest } from '../platform/http-request.ts'
@@ -52,6 +53,8 @@ export interface Platform {
   readonly send?: Send
   suite(): Promise<SignatureSuite>
   inflate(): Promise<Inflate>
+  /** Loads the verifier of time stamps, which takes the roots in PEM. Browsers have none. */
+  readonly tokenCheck?: () => Promise<(roots: string) => TokenCheck>
   readonly request?: typeof httpRequest
 }
 

@@ -7,12 +7,14 @@ import type { PublicKey } from '../../src/crypto/suite.ts'
 import { isSendersFault } from '../../src/errors.ts'
 import { formatInstant } from '../../src/json.ts'
 import { BUNDLE_BYTES_MAX, type Bundle } from '../../src/light/bundle.ts'
-import type { HandedProof } from '../../src/light/handed-proof.ts'
+import { ANCHORS_FILE, type HandedProof } from '../../src/light/handed-proof.ts'
 import type { Means, Refusal } from '../../src/light/verify.ts'
+import { NO_POLICY } from '../../src/light/verify-saved.ts'
 import { verifierSuite } from '../crypto/verifier-suite.ts'
 import { asKind, inFile, liesIn, readInput } from '../platform/files.ts'
 import { OperationError } from '../platform/operation-error.ts'
 import { cleanPolicyBytes } from '../platform/policy-file.ts'
+import { type Knowledge, longTermOf, UNCONFIRMED } from './long-term.ts'
 import { pinnedPolicyOf } from './pinned-policies.ts'
 import { renewedBundle, treeDirectory } from './policy-tree.ts'
 import { codeOf, type ProvenLeaf, verifyEntries } from './verify-proof.ts'
@@ -25,6 +27,11 @@ export interface Trusting {
   readonly keys: readonly PublicKey[] | undefined
   /** The file that they are from. */
   readonly keysPath: string | undefined
+  /** The files of a saved checkpoint, which replaces the policy, and of the roots of time-stamping authorities. */
+  readonly checkpoint?: string
+  readonly tsaRoots?: string
+  /** Their content. */
+  readonly knowledge?: Knowledge
 }
 
 /** Returns only if every entry is verified by a trusted policy. `input` is the path of the proof. */
@@ -33,11 +40,19 @@ export async function verifyHanded(
   handed: HandedProof,
   trusting: Trusting,
 ): Promise<{ readonly policy: ChosenPolicy; readonly leaves: readonly ProvenLeaf[] }> {
-  const policy = await choosePolicy(input, handed, trusting)
+  const { checkpoint, tsaRoots, knowledge = {} } = trusting
+  for (const path of [checkpoint, tsaRoots]) if (path !== undefined) await refuseInside(input, path)
+  const policy =
+    checkpoint === undefined
+      ? await choosePolicy(input, handed, trusting)
+      : { bytes: NO_POLICY, path: checkpoint, isTrusted: true, isBundled: false }
   const nameOf = (part: keyof Bundle) => (part === 'policy' ? policy.path : handed.nameOf(part))
   const leaves = await verifyEntries(bundlesIn(input, handed, policy.bytes), {
     suite: verifierSuite(),
     keys: trusting.keys,
+    longTerm: readLongTerm(input, () =>
+      longTermOf(knowledge, handed.files, checkpoint === undefined ? policy.bytes : undefined),
+    ),
     renew: async (bundle) =>
       policy.isTrusted && !policy.isBundled ? renewedBundle(bundle, policy.path) : undefined,
     refuse: (refusal) =>
@@ -50,6 +65,21 @@ export async function verifyHanded(
     throw notTrusted(input, `The proof is consistent, but ${why}`, leaves[0]!.proven.origin)
   }
   return { policy, leaves }
+}
+
+/** What the sender of a proof has supplied cannot vouch for it. */
+async function refuseInside(input: string, path: string): Promise<void> {
+  if (!(await liesIn(input, path))) return
+  const message = `Nothing is verified. ${path} is not trusted, because it is in the directory of the proof. Give a file that you have kept yourself.`
+  throw new OperationError('no-trusted-policy', message, { dir: input })
+}
+
+function readLongTerm<T>(input: string, read: () => T): T {
+  try {
+    return read()
+  } catch (cause) {
+    throw isSendersFault(cause) ? unusable(`${ANCHORS_FILE} in ${input}`, cause.message, cause.code) : cause
+  }
 }
 
 function* bundlesIn(input: string, handed: HandedProof, policy: Uint8Array): Generator<Bundle> {
@@ -122,6 +152,7 @@ async function failureOfProof(
     const why = asKind(part === 'policy' || part === 'updates' ? part : undefined, reason)
     return unusable(path, why, step)
   }
+  if (UNCONFIRMED[step]) return unconfirmed(input, refusal, nameOf('policy'))
   if (code === 'not-judged' && !isTrusted)
     return notTrusted(input, `You gave no policy except the one in the proof. ${reason}`)
   if (code === 'not-judged') {
@@ -129,6 +160,20 @@ async function failureOfProof(
     return notJudged(input, refusal, unfit!, { policy, keys, earlier: await earlierPolicies(policy) })
   }
   return new OperationError(code, `The proof in ${input} is invalid. ${reason}`, { step })
+}
+
+/** @param trusted the file of the policy or of the saved checkpoint */
+function unconfirmed(input: string, { code: step, reason }: Refusal, trusted: string): OperationError {
+  const renew = `qat prove --renew ${input}`
+  const advice: Readonly<Record<string, string>> = {
+    'other-ledger': 'Give a checkpoint of that ledger.',
+    'no-anchor': `Get a proof for this checkpoint: ${renew} --at ${trusted} --out NEW`,
+    'not-covered': 'Give a later checkpoint.',
+    'no-time-stamp': `Check the file of --tsa-roots, or get a proof with time stamps: ${renew} --time-stamp --out NEW`,
+    'compromised-key': `It may be forged. A time stamp from before the compromise would decide it (--tsa-roots). For a validator's key, so would a checkpoint that you saved (--checkpoint), or a certificate by newer keys (${renew}).`,
+  }
+  const message = `Nothing is verified. The proof in ${input} is not confirmed. ${reason} ${advice[step]}`
+  return new OperationError('not-judged', message, { step, unfit: UNCONFIRMED[step] })
 }
 
 /** The proof may be valid, but this policy, key file or clock cannot decide it. */

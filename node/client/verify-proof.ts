@@ -3,8 +3,11 @@ import { rememberingSuite } from '../../src/crypto/remember.ts'
 import type { PublicKey, SignatureSuite } from '../../src/crypto/suite.ts'
 import { decodeEnvelope, type Envelope } from '../../src/ledger/dsse.ts'
 import type { Bundle } from '../../src/light/bundle.ts'
-import { type Proven, type Refusal, verifyBundle } from '../../src/light/verify.ts'
+import { Standing } from '../../src/light/standing.ts'
+import { judge, type Proven, type Refusal, verifyBundle } from '../../src/light/verify.ts'
+import { verifyWithCheckpoint } from '../../src/light/verify-saved.ts'
 import { OperationError } from '../platform/operation-error.ts'
+import { type LongTerm, UNCONFIRMED } from './long-term.ts'
 
 export interface ProvenLeaf {
   readonly proven: Proven
@@ -20,6 +23,7 @@ export interface Verifying {
   readonly signal?: AbortSignal | undefined
   /** Moves a bundle that the policy cannot decide to a later certificate, if it can. */
   readonly renew?: (bundle: Bundle) => Promise<Bundle | undefined>
+  readonly longTerm?: LongTerm | undefined
   /** Returns the error for the first bundle that is not verified. */
   readonly refuse: (refusal: Refusal) => unknown
 }
@@ -30,19 +34,26 @@ export interface Verifying {
  */
 export async function verifyEntries(
   bundles: Iterable<Bundle>,
-  { suite: plain, keys, signal, renew, refuse }: Verifying,
+  { suite: plain, keys, signal, renew, longTerm, refuse }: Verifying,
 ): Promise<ProvenLeaf[]> {
   const suite = rememberingSuite(plain)
+  const standing = longTerm && new Standing(suite, { ...longTerm, now: Date.now() })
   const verified: ProvenLeaf[] = []
   for (const bundle of bundles) {
     signal?.throwIfAborted()
     const options = { now: Date.now(), ...(keys && { keys, requireKnownKey: true }) }
-    const first = await verifyBundle(suite, bundle, options)
+    const first = await (longTerm?.checkpoint
+      ? verifyWithCheckpoint(suite, bundle, longTerm.checkpoint, longTerm.anchors, options)
+      : verifyBundle(suite, bundle, options))
     const renewed = !first.ok && first.unfit === 'policy' ? await renew?.(bundle) : undefined
     const second = renewed && (await verifyBundle(suite, renewed, options))
     // The later certificate is no part of the proof, so its faults say nothing about the proof.
     const isUseless = !second || (!second.ok && ['files', 'certificate'].includes(second.failedAt))
-    const verdict = isUseless ? first : second
+    const plain = isUseless ? first : second
+    const verdict =
+      plain.ok && standing
+        ? await judge(() => standing.judge(plain.proves, bundle, isUseless ? undefined : renewed))
+        : plain
     if (!verdict.ok) throw await refuse(verdict)
     verified.push({
       proven: verdict.proves,
@@ -55,7 +66,7 @@ export async function verifyEntries(
 }
 
 /**
- * What a refusal means: an internal error says nothing about the proof, a damaged file or an unfit policy, key or clock
+ * What a refusal means: an internal error says nothing about the proof, a corrupt file or an unfit input of the verifier
  * leaves it undecided, and everything else shows that it is false.
  */
 export function codeOf({
@@ -64,7 +75,7 @@ export function codeOf({
   unfit,
 }: Refusal): 'internal' | 'file' | 'not-judged' | 'verification-failed' {
   if (code === 'internal') return 'internal'
-  return part ? 'file' : unfit ? 'not-judged' : 'verification-failed'
+  return part ? 'file' : unfit || UNCONFIRMED[code] ? 'not-judged' : 'verification-failed'
 }
 
 /**

@@ -28,6 +28,7 @@ export function configFolder(): string {
 
 /** What a file should be, for error messages. */
 export const KINDS = {
+  checkpoint: 'a checkpoint',
   policy: 'a policy',
   genesis: 'a genesis.block',
   updates: 'a file of policy updates',

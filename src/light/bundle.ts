@@ -33,6 +33,11 @@ export interface Bundle {
   readonly updates?: Uint8Array
 }
 
+/** A bundle whose updates may continue in further files (update-files.ts). */
+export interface ChainedBundle extends Bundle {
+  readonly moreUpdates?: readonly Uint8Array[]
+}
+
 /** The parts in the order in which they are listed and written. */
 export const BUNDLE_PARTS = [
   'entry',
@@ -112,16 +117,16 @@ function readUpdates(bytes: Uint8Array): readonly PolicyUpdate[] {
 }
 
 /** Parses the files. Throws FormatError, with the malformed file in `facts.part`. */
-export function readBundle(bundle: Bundle): ReadBundle {
+export function readBundle(bundle: ChainedBundle): ReadBundle {
   checkBundleSizes(bundle)
   const policy = inPart('policy', () => parsePolicy(textOfFile(bundle.policy)))
   const { proof, size } = inPart('proof', () => {
     const proof = parseTlogProof(textOfFile(bundle.proof))
     return { proof, size: parseCheckpoint(parseNote(proof.checkpoint).text).size }
   })
-  const { records: ofLedger, updates: given } = bundle
+  const { records: ofLedger, updates: given, moreUpdates = [] } = bundle
   const records = ofLedger && inPart('records', () => decodeRecords(ofLedger))
-  const updates = given ? inPart('updates', () => readUpdates(given)) : []
+  const updates = given ? inPart('updates', () => [given, ...moreUpdates].flatMap(readUpdates)) : []
   const envelope = inPart('entry', () => {
     if (bundle.entry.length === 0) throw new FormatError('truncated', 'The file is empty.')
     return decodeEnvelope(bundle.entry)
@@ -130,7 +135,7 @@ export function readBundle(bundle: Bundle): ReadBundle {
 }
 
 /** Runs `read`, and adds the file's name to a FormatError. */
-function inPart<T>(part: keyof Bundle, read: () => T): T {
+export function inPart<T>(part: keyof Bundle, read: () => T): T {
   try {
     return read()
   } catch (error) {

@@ -64,10 +64,7 @@ export async function collectProofSet(
   checkLeafCount(leaves.size)
   const placed: PlacedLeaf[] = []
   await inParallel([...leaves], async ([index, leaf]) => {
-    const { hashes } = object(await call('proof.inclusion', { index, size }), 'The proof')
-    const path = array(hashes, '"hashes"', 0, PROOF_HASHES_MAX).map((hash) =>
-      fromHex(text(hash, 'A hash', 2 * HASH_BYTES), HASH_BYTES),
-    )
+    const path = readHashes(await call('proof.inclusion', { index, size }))
     placed.push({ index, leaf, path })
     onProgress(placed.length / leaves.size)
   })
@@ -75,6 +72,13 @@ export async function collectProofSet(
     note,
     entries.map(({ index }) => index),
     placed,
+  )
+}
+
+/** The path in a response of `proof.inclusion` or `proof.consistency`. Throws FormatError. */
+export function readHashes(response: Json): Uint8Array[] {
+  return array(object(response, 'The proof').hashes, '"hashes"', 0, PROOF_HASHES_MAX).map((hash) =>
+    fromHex(text(hash, 'A hash', 2 * HASH_BYTES), HASH_BYTES),
   )
 }
 

@@ -5,15 +5,18 @@
  */
 import { fromBase64, fromUtf8, toBase64, utf8 } from '../bytes.ts'
 import { FormatError } from '../errors.ts'
-import { canonicalJson, object, parseJson } from '../json.ts'
-import { PROOF_SET_BYTES_MAX } from '../limits.ts'
-import { BUNDLE_BYTES_MAX, BUNDLE_FILES, BUNDLE_PARTS, type Bundle } from './bundle.ts'
+import { array, canonicalJson, object, parseJson } from '../json.ts'
+import { ANCHORS_BYTES_MAX, PROOF_SET_BYTES_MAX } from '../limits.ts'
+import { BUNDLE_BYTES_MAX, BUNDLE_FILES, BUNDLE_PARTS, type Bundle, type ChainedBundle } from './bundle.ts'
 import { type ProofPageData, readProofPage } from './proof-page.ts'
 import { bundlesOf, decodeProofSet, proofSetOf } from './proof-set.ts'
+import { MORE_UPDATE_FILES, moreUpdatesIn } from './update-files.ts'
 import { type Inflate, readZip } from './zip.ts'
 
 /** The file of a proof set, in folders and archives. */
 export const SET_FILE = 'proofs.json'
+/** The file that ties a proof to saved checkpoints and time stamps (anchors.ts). */
+export const ANCHORS_FILE = 'anchors.json'
 /** Of an archive or a page. A page contains a proof set and the code that verifies it. */
 export const HANDED_BYTES_MAX = 2 * PROOF_SET_BYTES_MAX
 
@@ -21,6 +24,8 @@ export const HANDED_BYTES_MAX = 2 * PROOF_SET_BYTES_MAX
 export const PROOF_FILES: ReadonlyMap<string, number> = new Map([
   [SET_FILE, PROOF_SET_BYTES_MAX],
   ...BUNDLE_PARTS.map((part) => [BUNDLE_FILES[part], BUNDLE_BYTES_MAX[part]] as const),
+  ...MORE_UPDATE_FILES.map((name) => [name, BUNDLE_BYTES_MAX.updates] as const),
+  [ANCHORS_FILE, ANCHORS_BYTES_MAX],
 ])
 
 /** Files by name. */
@@ -28,6 +33,7 @@ export type ProofFiles = Readonly<Record<string, Uint8Array>>
 
 /** A proof that was read, but not verified. */
 export interface HandedProof {
+  readonly files: ProofFiles
   /** The policy in the proof. It is not trusted. */
   readonly policy: Uint8Array | undefined
   /** The note of its certificate, which is not verified. */
@@ -35,7 +41,7 @@ export interface HandedProof {
   /** The file of a part, for error messages. */
   readonly nameOf: (part: keyof Bundle) => string
   /** The bundle of each entry, with `policy`. Throws FormatError if a part is missing. */
-  readonly bundles: (policy: Uint8Array) => Iterable<Bundle>
+  readonly bundles: (policy: Uint8Array) => Iterable<ChainedBundle>
 }
 
 /** The files in an archive or in a page of `qat prove`. Throws FormatError. */
@@ -51,10 +57,13 @@ export function pageDataOf(files: ProofFiles): ProofPageData {
     return bytes ? [[part, bytes] as const] : []
   })
   const set = files[SET_FILE] ?? proofSetOf(Object.fromEntries(parts) as unknown as Bundle)
+  const [more, anchors] = [moreUpdatesIn(files), files[ANCHORS_FILE]]
   return {
     proofs: object(parseJson(set, PROOF_SET_BYTES_MAX), 'The proof set'),
     ...(policy && { policy: fromUtf8(policy) }),
     ...(updates && { updates: toBase64(updates) }),
+    ...(more.length > 0 && { moreUpdates: more.map((bytes) => toBase64(bytes)) }),
+    ...(anchors && { anchors: fromUtf8(anchors) }),
   }
 }
 
@@ -89,14 +98,23 @@ export function unpackProofPage(bytes: Uint8Array): ProofFiles {
   const isPage = readProofPage(new TextDecoder().decode(bytes)) !== undefined
   const data = isPage ? readProofPage(fromUtf8(bytes)) : undefined
   if (data === undefined) throw new FormatError('bad-proof', NO_PROOF)
-  const { proofs, policy, updates } = object(parseJson(data, HANDED_BYTES_MAX), 'The data of the page')
+  const {
+    proofs,
+    policy,
+    updates,
+    moreUpdates = [],
+    anchors,
+  } = object(parseJson(data, HANDED_BYTES_MAX), 'The data of the page')
   if (typeof policy !== 'string' || proofs === undefined) {
     throw new FormatError('bad-proof', 'The page lacks its proofs or its policy.')
   }
+  const more = array(moreUpdates, '"moreUpdates"', 0, MORE_UPDATE_FILES.length)
   return {
     [SET_FILE]: canonicalJson(proofs),
     [BUNDLE_FILES.policy]: utf8(policy),
     ...(typeof updates === 'string' && { [BUNDLE_FILES.updates]: fromBase64(updates) }),
+    ...Object.fromEntries(more.map((each, i) => [MORE_UPDATE_FILES[i]!, fromBase64(String(each))])),
+    ...(typeof anchors === 'string' && { [ANCHORS_FILE]: utf8(anchors) }),
   }
 }
 
@@ -110,16 +128,19 @@ export function readProofFiles(
 ): HandedProof {
   const [policy, updates] = [files[BUNDLE_FILES.policy], files[BUNDLE_FILES.updates]]
   const set = files[SET_FILE] && decodeProofSet(files[SET_FILE])
+  const more = moreUpdatesIn(files)
+  const moreUpdates = more.length > 0 ? more : undefined
   const shared = ['policy', 'updates']
   if (set) {
     if (files[BUNDLE_FILES.entry] || files[BUNDLE_FILES.proof]) {
       throw new FormatError('bad-proof', `${container} holds both ${SET_FILE} and ${BUNDLE_FILES.entry}.`)
     }
     return {
+      files,
       policy,
       certificate: set.certificate,
       nameOf: (part) => nameOf(shared.includes(part) ? BUNDLE_FILES[part] : SET_FILE),
-      bundles: (trusted) => bundlesOf(set, trusted, updates),
+      bundles: (trusted) => bundlesOf(set, trusted, updates, moreUpdates),
     }
   }
   const [entry, proof, records] = (['entry', 'proof', 'records'] as const).map(
@@ -131,8 +152,15 @@ export function readProofFiles(
       `${container} lacks the file ${BUNDLE_FILES[entry ? 'proof' : 'entry']}.`,
     )
   }
-  const parts = { entry, proof, ...(records && { records }), ...(updates && { updates }) }
+  const parts = {
+    entry,
+    proof,
+    ...(records && { records }),
+    ...(updates && { updates }),
+    ...(moreUpdates && { moreUpdates }),
+  }
   return {
+    files,
     policy,
     certificate: certificateIn(proof),
     nameOf: (part) => nameOf(BUNDLE_FILES[part]),

@@ -9,6 +9,10 @@ export interface ProofPageData {
   readonly policy?: string
   /** Base64 of policy updates, for readers whose policy is older. */
   readonly updates?: string
+  /** Base64 of the further files of a long chain of updates. */
+  readonly moreUpdates?: readonly string[]
+  /** The text of the file with the anchors. The page carries it for `qat verify`, and does not verify it. */
+  readonly anchors?: string
 }
 
 /** The element with the data, as page.html has it. */

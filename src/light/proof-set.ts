@@ -20,7 +20,7 @@ import { joinPaths, type Subtree, splitPaths } from '../merkle/multi-proof.ts'
 import { parseCheckpoint } from '../notes/checkpoint.ts'
 import { parseNote } from '../notes/note.ts'
 import { parseTlogProof, printTlogProof } from '../notes/tlog-proof.ts'
-import type { Bundle } from './bundle.ts'
+import type { Bundle, ChainedBundle } from './bundle.ts'
 import { decodeRecords, encodeRecords, type PlacedLeaf } from './records.ts'
 
 /** A set as read. Nothing in it is verified. */
@@ -140,7 +140,12 @@ function subtreesFromJson(value: Json | undefined): Subtree[] {
  * The bundle of each entry, in order, with the verifier's `policy` and `updates`. Throws FormatError if a part is
  * missing.
  */
-export function* bundlesOf(set: ProofSet, policy: Uint8Array, updates?: Uint8Array): Generator<Bundle> {
+export function* bundlesOf(
+  set: ProofSet,
+  policy: Uint8Array,
+  updates?: Uint8Array,
+  moreUpdates?: readonly Uint8Array[],
+): Generator<ChainedBundle> {
   const { size, certificate, leaves, subtrees } = set
   const pathOf = splitPaths(
     size,
@@ -167,6 +172,7 @@ export function* bundlesOf(set: ProofSet, policy: Uint8Array, updates?: Uint8Arr
       records: encodeRecords(records),
       policy,
       ...(updates && { updates }),
+      ...(moreUpdates && { moreUpdates }),
     }
   }
 }

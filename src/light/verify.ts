@@ -16,7 +16,15 @@ import {
   verifyCertificate,
   withPossibleTimes,
 } from '../notes/certificate.ts'
-import { BUNDLE_PARTS, type Bundle, ofPart, readBundle } from './bundle.ts'
+import type { Checkpoint } from '../notes/checkpoint.ts'
+import {
+  BUNDLE_PARTS,
+  type Bundle,
+  type ChainedBundle,
+  ofPart,
+  type ReadBundle,
+  readBundle,
+} from './bundle.ts'
 import { checkSignatures, type EntrySignature, type LeafKind, readLeaf } from './leaf.ts'
 import { type Effect, policySequence } from './next-policy.ts'
 import { type Records, verifyRecords } from './records.ts'
@@ -74,6 +82,33 @@ export interface Proven {
   readonly policySequence?: number
   /** The further changes that were followed, in order, to the policy that the certificate satisfies. */
   readonly changes: readonly ProvenChange[]
+  /**
+   * The proof was verified against a saved checkpoint, whose `size` and `root` these are. No cosignature was verified, so
+   * `cosigners` is empty, and `recordedBy` and `recorded.withinMs` are infinite.
+   */
+  readonly bySavedCheckpoint?: true
+  /** Present only if the caller gave the roots of time-stamping authorities. */
+  readonly timeStamp?: ProvenTimeStamp
+  /** Why the proof stands. Present only if the caller named compromised keys. */
+  readonly stands?: {
+    /** What vouches for the tree. */
+    readonly ledger: 'saved-checkpoint' | 'other-keys' | 'time-stamp'
+    /** If a compromised key signed the entry or its submitter's record: what shows that the entry is older. */
+    readonly signer?: 'time-stamp' | 'cosigners'
+  }
+}
+
+/** A verified RFC 3161 time stamp of a tree that contains the entry. */
+export interface ProvenTimeStamp {
+  /** The entry existed before this time, in ms since 1970. */
+  readonly beforeMs: number
+  /** The subjects of the authority's X.509 certificate, and of the trusted certificate that it leads to. */
+  readonly authority: string
+  readonly trustedBy: string
+  /** The number of leaves of the stamped tree. */
+  readonly size: number
+  /** Whether the stamped certificate satisfies the policy. Then the quorum's signatures existed by that time, too. */
+  readonly coversQuorum: boolean
 }
 
 /** The time of a block, from its seal. */
@@ -170,17 +205,24 @@ export function unfitFor(code: string): Means | undefined {
  * reads the leaf as strictly as the validators do. The validators checked the submitter's signature before they
  * recorded the entry. With `keys`, this function checks it too, and does not rely on them.
  */
-export async function verifyBundle(
+export function verifyBundle(
   suite: SignatureSuite,
-  bundle: Bundle,
+  bundle: ChainedBundle,
   options: VerifyOptions = {},
 ): Promise<Verdict> {
+  return judge((enter) => prove(suite, bundle, options, enter))
+}
+
+type Enter = (phase: Phase) => void
+
+/** Turns the result or the error of a verification into a verdict. */
+export async function judge(verify: (enter: Enter) => Promise<Proven>): Promise<Verdict> {
   let failedAt: Phase = 'files'
   const enter = (phase: Phase) => {
     failedAt = phase
   }
   try {
-    return { ok: true, proves: await prove(suite, bundle, options, enter) }
+    return { ok: true, proves: await verify(enter) }
   } catch (error) {
     const code = errorCode(error)
     const part = BUNDLE_PARTS.find((name) => error instanceof FormatError && error.facts.part === name)
@@ -198,11 +240,12 @@ export async function verifyBundle(
 
 async function prove(
   suite: SignatureSuite,
-  bundle: Bundle,
+  bundle: ChainedBundle,
   options: VerifyOptions,
-  enter: (phase: Phase) => void,
+  enter: Enter,
 ): Promise<Proven> {
-  const { policy: trusted, proof, size, records, updates } = readBundle(bundle)
+  const read = readBundle(bundle)
+  const { policy: trusted, proof, size, records, updates } = read
   enter('certificate')
   const sequence = policySequence(trusted)
   const followed = await followChanges(suite, trusted, due(sequence, updates, size)).catch(
@@ -214,52 +257,74 @@ async function prove(
   const given = await verifyCertificate(suite, policy, proof.checkpoint).catch((error: unknown) => {
     throw ofPart('proof', error)
   })
-  enter('place')
-  const { origin, root } = given.checkpoint
-  const leaf = leafHash(bundle.entry)
-  verifyInclusion({ index: proof.index, size, leafHash: leaf, path: proof.path, root })
-
-  enter('records')
-  const { kind, envelope, claims } = readLeaf(bundle.entry)
-  if (records)
-    await verifyRecords(suite, records, { origin, index: proof.index, size, root, envelope, claims })
+  const leaf = await verifyLeaf(suite, bundle.entry, read, given.checkpoint, enter)
   const certificate = withPossibleTimes(policy, given, possibleTimes(records, options.now))
   const { early, recordedBy } = signedFirst(policy, certificate)
 
   enter('keys')
-  const keyids = envelope.signatures.map(({ keyid }) => keyid)
-  const { keys, requireKnownKey = false } = options
-  const byKeys = keys ? await checkSignatures(suite, envelope, keys) : 'not-checked'
-  if (requireKnownKey && byKeys !== 'verified') {
-    throw new RefusedError('unknown-key', 'None of the keys that are known here signed the entry.', {
-      keyids,
-    })
-  }
-
   return {
-    origin,
-    index: proof.index,
-    size,
-    root: toHex(root),
-    leafHash: toHex(leaf),
+    ...(await provenLeaf(suite, leaf, read, given.checkpoint, options)),
     cosigners: certificate.cosigners,
     misdated: given.cosigners.filter(({ name }) =>
       certificate.cosigners.every((other) => other.name !== name),
     ),
     recordedBy,
     ...(records && told(records, early, recordedBy)),
-    kind,
-    payloadType: envelope.payloadType,
-    keyids,
-    claims,
-    entrySignature: records?.submitter ? 'verified' : byKeys,
     ...(sequence !== undefined && { policySequence: sequence }),
     changes: followed.map(provenChange),
   }
 }
 
+type PlacedEntry = ReturnType<typeof readLeaf> & { readonly hash: Uint8Array }
+
+/** Verifies that the entry and its records are leaves of this tree, and reads the entry. */
+export async function verifyLeaf(
+  suite: SignatureSuite,
+  entry: Uint8Array,
+  { proof: { index, path }, records }: ReadBundle,
+  tree: Checkpoint,
+  enter: Enter,
+): Promise<PlacedEntry> {
+  enter('place')
+  const hash = leafHash(entry)
+  verifyInclusion({ ...tree, index, leafHash: hash, path })
+  enter('records')
+  const leaf = readLeaf(entry)
+  if (records) await verifyRecords(suite, records, { ...tree, ...leaf, index })
+  return { ...leaf, hash }
+}
+
+/** Checks the caller's keys, and returns what is proven about the leaf itself. */
+export async function provenLeaf(
+  suite: SignatureSuite,
+  { kind, envelope, claims, hash }: PlacedEntry,
+  { proof, records }: ReadBundle,
+  { origin, size, root }: Checkpoint,
+  { keys, requireKnownKey }: VerifyOptions,
+): Promise<Omit<Proven, 'cosigners' | 'misdated' | 'recordedBy' | 'changes'>> {
+  const keyids = envelope.signatures.map(({ keyid }) => keyid)
+  const byKeys = keys ? await checkSignatures(suite, envelope, keys) : 'not-checked'
+  if (requireKnownKey && byKeys !== 'verified') {
+    throw new RefusedError('unknown-key', 'None of the keys that are known here signed the entry.', {
+      keyids,
+    })
+  }
+  return {
+    origin,
+    index: proof.index,
+    size,
+    root: toHex(root),
+    leafHash: toHex(hash),
+    kind,
+    payloadType: envelope.payloadType,
+    keyids,
+    claims,
+    entrySignature: records?.submitter ? 'verified' : byKeys,
+  }
+}
+
 /** The verified content of the records. */
-function told(
+export function told(
   { genesis, seal, submitter }: Records,
   early: readonly Cosigner[],
   recordedBy: number,
@@ -279,7 +344,7 @@ function told(
  * The range of possible cosignature times: not before the seal of the entry's block, and not in the verifier's
  * future. Throws ProofError after-now if the seal itself is from the future.
  */
-function possibleTimes(records: Records | undefined, now: number | undefined): PossibleTimes {
+export function possibleTimes(records: Records | undefined, now: number | undefined): PossibleTimes {
   const latestMs = now === undefined ? Number.POSITIVE_INFINITY : now + VERIFIER_SKEW_MS
   const latest = now === undefined ? {} : { latest: Math.floor(latestMs / 1_000) }
   if (!records) return latest
@@ -298,7 +363,11 @@ function possibleTimes(records: Records | undefined, now: number | undefined): P
  * ones than the proof needs. This selection uses unverified data; `followChanges` then verifies the updates
  * completely and in order.
  */
-function due(sequence: number | undefined, updates: readonly PolicyUpdate[], size: number): PolicyUpdate[] {
+export function due(
+  sequence: number | undefined,
+  updates: readonly PolicyUpdate[],
+  size: number,
+): PolicyUpdate[] {
   if (sequence === undefined) return []
   return updates.filter((update) => update.change.sequence > sequence && update.size < size)
 }

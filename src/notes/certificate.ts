@@ -52,7 +52,7 @@ export async function verifyCertificate(
 }
 
 /** The witnesses of the policy that the cosigners count as. */
-function namesOf(cosigners: readonly Cosigner[]): ReadonlySet<string> {
+export function namesOf(cosigners: readonly Cosigner[]): ReadonlySet<string> {
   return new Set(cosigners.flatMap(({ name, ed25519 }) => (ed25519 === undefined ? [name] : [name, ed25519])))
 }
 

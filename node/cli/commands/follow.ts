@@ -11,6 +11,7 @@ import type { EntryView } from '../../api/results.ts'
 import { nodeAddress } from '../../client/connection.ts'
 import { firstState, ledgersOf, readNew, treeOf } from '../../client/light-rounds.ts'
 import { logFiles, tokensOf } from '../../client/log-files.ts'
+import { CheckpointKeeper } from '../../client/long-term-files.ts'
 import { saveWatchState } from '../../client/watch-state.ts'
 import { opensslSuite } from '../../crypto/openssl.ts'
 import { counted, printable } from '../../platform/text.ts'
@@ -24,6 +25,7 @@ import { claimLines, entryJson, summarizeJson } from '../text/entry.ts'
 interface Options extends GlobalOptions, EntryFilter {
   readonly policy?: string
   readonly state?: string
+  readonly checkpoints?: string
   readonly once?: true
   readonly interval: number
   readonly maxAge?: number
@@ -58,6 +60,10 @@ those that match. The first check prints none.
 --state keeps the verified state between runs. Without it, each run starts from
 the trust policy and cannot detect a rollback since the last run.
 
+--checkpoints saves the first verified checkpoint of each run, and then one a
+day, as DAY-SIZE.checkpoint. Keep these files: "qat verify --checkpoint" verifies
+proofs against them even after the validators' keys are stolen.
+
 --max-age must exceed the longest idle period, because an idle ledger issues no
 new certificates.
 
@@ -72,6 +78,7 @@ export function addFollowCommand(program: Command): void {
     .description('follow a ledger without trusting a server, and raise alerts')
     .option('--policy <file>', "the ledger's trust policy from somebody you trust")
     .option('--state <file>', 'file that keeps the verified state between runs')
+    .option('--checkpoints <dir>', 'save verified checkpoints in this directory')
     .option('--once', 'check once, for cron jobs')
     .option('--interval <seconds>', 'interval between checks', positiveSeconds, 60)
     .option('--max-age <seconds>', 'alert if the latest certificate is older than this', positiveSeconds)
@@ -103,6 +110,7 @@ async function light(places: readonly string[], options: Options): Promise<void>
   const maxAgeMs = maxAge === undefined ? undefined : 1_000 * maxAge
   const filter = filterOf(options)
   const isWanted = options.entries || Object.keys(filter).length > 0
+  const keeper = options.checkpoints === undefined ? undefined : new CheckpointKeeper(options.checkpoints)
   const stopped = stopRequest()
   for (;;) {
     alerts.startRound()
@@ -118,6 +126,9 @@ async function light(places: readonly string[], options: Options): Promise<void>
     }
     state = { ...read.state, unsent: alerts.unsent }
     if (path !== undefined) await saveWatchState(path, state)
+    const { certificate } = state.trusted
+    const kept = certificate === undefined ? undefined : await keeper?.keep(certificate, Date.now())
+    if (kept !== undefined && !json) printText(printable(`  saved as ${kept}`))
     if (once) {
       process.exitCode = exitOf([...checked.alerts, ...read.alerts])
       return

@@ -10,10 +10,13 @@ import { policySequence } from '../../../src/light/next-policy.ts'
 import { verifyBundle } from '../../../src/light/verify.ts'
 import { parsePolicy, printPolicy } from '../../../src/notes/policy.ts'
 import { fetchProof } from '../../client/fetch-proof.ts'
+import { hasTimeStamp } from '../../client/long-term.ts'
+import { readCheckpointFile } from '../../client/long-term-files.ts'
 import { pinnedPolicyOf } from '../../client/pinned-policies.ts'
 import { notCertifiedYet, renewedBundle } from '../../client/policy-tree.ts'
 import { readFollowingPolicy } from '../../client/policy-walk.ts'
 import type { BlockRange } from '../../client/proof-entries.ts'
+import { readProof } from '../../client/proof-input.ts'
 import { formOf, refuseExisting, writeProof } from '../../client/proof-writer.ts'
 import { ask } from '../../client/rpc.ts'
 import { opensslSuite } from '../../crypto/openssl.ts'
@@ -28,6 +31,9 @@ import { type QueryOptions, queryOf } from './query.ts'
 interface Options extends QueryOptions {
   readonly out: string
   readonly blocks?: BlockRange
+  readonly renew?: string
+  readonly at?: string
+  readonly timeStamp?: true
   readonly oneLog?: true
   readonly timeout: number
 }
@@ -39,6 +45,8 @@ Examples:
   qat prove --subject app@1.2 --from 2026-01-01 \\
     --out audit.html --policy policy
   qat prove --blocks 100..110 --out blocks.zip --policy policy
+  qat prove 42 --at saved.checkpoint --out proof
+  qat prove --renew old.zip --time-stamp --out new.zip
   qat verify proof --policy policy
 
 The name of --out selects the format:
@@ -51,8 +59,16 @@ The name of --out selects the format:
 The proof of a block range contains every record and block seal in it, so it
 also proves completeness. A proof by filter does not.
 
-A proof does not expire. With --policy, it also contains the membership changes
-since that policy, so that it verifies against it.
+With --policy, the proof also contains the membership changes since that policy,
+so that it verifies against it.
+
+A proof is evidence only while the validators' keys are secret: whoever obtains
+a quorum of retired keys can forge a proof with an old date. To outlive them:
+  --at          ties the proof to a checkpoint that the verifier has saved. A
+                filter then selects only entries before that checkpoint.
+  --time-stamp  adds the first and the newest time stamp of each authority.
+  --renew       proves the entries of an old proof with today's keys, also after
+                they were pruned. It keeps the checkpoints and time stamps.
 `
 
 const NOT_COMPLETE = 'The proof does not show that no other entry matches: the node can leave entries out.'
@@ -79,6 +95,9 @@ export function addProveCommand(program: Command): void {
     )
     .option('--to <time>', 'prove all entries recorded at this time or earlier', toTime)
     .option('--blocks <range>', 'prove everything in these blocks: one height, or FIRST..LAST', blockRange)
+    .option('--renew <proof>', "prove the entries of an old proof under today's certificate")
+    .option('--at <checkpoint>', 'tie the proof to this saved checkpoint, for "qat verify --checkpoint"')
+    .option('--time-stamp', 'add RFC 3161 time stamps, for "qat verify --tsa-roots"')
     .option(
       '--one-log',
       'write a policy with one log key, for verifiers that require all of them (torchwood 0.10)',
@@ -92,12 +111,12 @@ export function addProveCommand(program: Command): void {
 
 async function prove(spelled: readonly string[], options: Options): Promise<void> {
   const names = spelled.map(entryName)
-  const { out, policy: policyPath, source, type, subject, from, to, blocks } = options
+  const { out, policy: policyPath, source, type, subject, from, to, blocks, renew: old, timeStamp } = options
   const isQuery = [source, type, subject, from, to].some((value) => value !== undefined)
-  if ([names.length > 0, isQuery, blocks !== undefined].filter(Boolean).length !== 1) {
+  if ([names.length > 0, isQuery, blocks !== undefined, old !== undefined].filter(Boolean).length !== 1) {
     throw new OperationError(
       'usage',
-      'Give either ids of entries, or a filter (--source, --type, --subject, --from, --to), or --blocks.',
+      'Give either ids of entries, or a filter (--source, --type, --subject, --from, --to), or --blocks, or --renew.',
     )
   }
   checkRange(from, to)
@@ -105,8 +124,12 @@ async function prove(spelled: readonly string[], options: Options): Promise<void
   const path = policyPath ?? (await pinnedPolicyOf(await ledgerOf(options)))?.path
   const trusted = path === undefined ? undefined : await readFollowingPolicy(path)
   const selection = blocks ? { blocks } : isQuery ? { query: queryOf(options) } : { names }
+  const request = old === undefined ? selection : { renew: (await readProof(old)).files }
+  const at = options.at === undefined ? undefined : await readCheckpointFile(options.at)
   let told = 0
-  const { files, ids, confirm } = await fetchProof(options, selection, {
+  const { files, ids, confirm } = await fetchProof(options, request, {
+    at,
+    timeStamp,
     ...{ trusted, suite: opensslSuite, timeoutMs: 1_000 * options.timeout, oneLog: options.oneLog === true },
     onProgress(share, entries) {
       const tenths = Math.floor(10 * share)
@@ -145,6 +168,8 @@ async function prove(spelled: readonly string[], options: Options): Promise<void
           ['Index', proven.index],
         ] as const)
       : ([['Entries', ids.length]] as const)),
+    ['Checkpoint', at && `${options.at}, of ${at.size} leaves`],
+    ['Time stamp', hasTimeStamp(files) ? 'included; "qat verify --tsa-roots" verifies it' : undefined],
     ['Proof', formOf(out) === 'html' ? out : `${out} (${Object.keys(files).join(', ')})`],
   ])
   printText([sheet, ...(isQuery ? [NOT_COMPLETE] : []), nextStep(options, path)].join('\n\n'))
@@ -164,7 +189,9 @@ function blockRange(text: string): BlockRange {
 }
 
 /** The node's own policy is not trusted. The user needs one from another source. */
-function nextStep({ out, policy: given }: Options, policy: string | undefined): string {
+function nextStep({ out, policy: given, at }: Options, policy: string | undefined): string {
+  if (at !== undefined)
+    return `To verify it offline against the checkpoint: qat verify ${out} --checkpoint ${at}`
   if (policy !== undefined) {
     const option = given === undefined ? '' : ` --policy ${given}`
     return `The proof was verified with ${policy}. To verify it again offline: qat verify ${out}${option}`

@@ -7,6 +7,7 @@ import { outsideWitnesses } from '../../../src/light/next-policy.ts'
 import { ENTRY_BYTES_MAX } from '../../../src/limits.ts'
 import { parsePolicy } from '../../../src/notes/policy.ts'
 import { auditorOf, summaryOf } from '../../client/audit-summary.ts'
+import { hasTimeStamp, type Knowledge } from '../../client/long-term.ts'
 import { treeDirectory } from '../../client/policy-tree.ts'
 import { readHanded } from '../../client/proof-input.ts'
 import { verifyHanded } from '../../client/verify-file.ts'
@@ -15,6 +16,12 @@ import { inFile, readJsonInput } from '../../platform/files.ts'
 import { OperationError } from '../../platform/operation-error.ts'
 import { EXIT } from '../exit.ts'
 import { failureOf, report } from '../failure.ts'
+import {
+  addLongTermOptions,
+  LONG_TERM_HELP,
+  type LongTermOptions,
+  readKnowledge,
+} from '../long-term-options.ts'
 import { readKeys } from '../member/submitter-keys.ts'
 import type { GlobalOptions } from '../options.ts'
 import { printJson, printText } from '../output.ts'
@@ -22,7 +29,7 @@ import { recordText } from '../text/record.ts'
 import { provenFields } from '../text/sealed-fields.ts'
 import { type ProvenEntry, setText, summaryText, verdictJson, verdictText } from '../text/verdict.ts'
 
-interface Options extends GlobalOptions {
+interface Options extends GlobalOptions, LongTermOptions {
   readonly policy?: string
   readonly trustBundledPolicy?: true
   readonly keys?: string
@@ -35,6 +42,8 @@ Examples:
   qat verify proof --policy policy
   qat verify proof --policy policy --keys team.jwk --json
   qat policy pin payments policy; qat verify proof.zip proof.html
+  qat verify proof --checkpoint saved.checkpoint
+  qat verify proof --tsa-roots roots.pem --compromised alpha@2031-05-01
 
 The command shows the event, the time of its recording, the submitter and the
 sender. --json prints one line for each entry, with the whole payload.
@@ -54,18 +63,22 @@ also pass the proof of the admins' decision: qat verify erasure old-proof
 --disclosed: the value of an encrypted field, as disclosed by a reader with
 "qat privacy open --disclose". The command checks it against the event.
 
+${LONG_TERM_HELP}
+
 Exit codes of this command:
   0   verified
   1   the proof is invalid, or lacks the event of --event
   5   a file is missing or invalid; nothing was verified
   6   undecided: neither valid nor invalid. No trust policy was given, the
       policy is for another ledger or period than the proof, --keys
-      lacks the submitter's key, or this machine's clock is behind.
+      lacks the submitter's key, or this machine's clock is behind. Or the
+      proof is not tied to --checkpoint, has no time stamp under --tsa-roots,
+      or rests on a compromised key.
 `
 
 /** @param isDefault whether the program verifies also without the word "verify" */
 export function addVerifyCommand(program: Command, isDefault = false): void {
-  program
+  const verifyCommand = program
     .command('verify', { isDefault })
     .argument('<path...>', 'proof from "qat prove": a directory, a .zip or a page; - for standard input')
     .description('verify proofs offline')
@@ -79,6 +92,7 @@ export function addVerifyCommand(program: Command, isDefault = false): void {
     .option('--keys <file>', 'accept only entries that one of these public keys has signed')
     .option('--event <id>', 'show only this event, and fail if the proof lacks it')
     .option('--disclosed <file...>', 'check values of encrypted fields, from "qat privacy open --disclose"')
+  addLongTermOptions(verifyCommand)
     .addHelpText('after', EXAMPLES)
     .action(async (paths: string[], _options, command: Command) =>
       verifyAll(paths, command.optsWithGlobals<Options>()),
@@ -88,11 +102,12 @@ export function addVerifyCommand(program: Command, isDefault = false): void {
 /** Verifies all proofs, also after a failure. The first failure decides the exit code. */
 async function verifyAll(paths: readonly string[], options: Options): Promise<void> {
   const keys = options.keys === undefined ? undefined : await readKeys(options.keys)
+  const knowledge = await readKnowledge(options)
   const earlier: ProvenEntry[] = []
   for (const path of paths) {
     if (paths.length > 1 && !options.json) printText(`\n== ${path}`)
     try {
-      earlier.push(...(await verify(path, options, keys, earlier)))
+      earlier.push(...(await verify(path, options, keys, knowledge, earlier)))
     } catch (error) {
       if (paths.length === 1 && !options.json) throw error
       const failure = failureOf(error)
@@ -111,6 +126,7 @@ async function verify(
   input: string,
   options: Options,
   keys: readonly PublicKey[] | undefined,
+  knowledge: Knowledge,
   earlier: readonly ProvenEntry[],
 ): Promise<readonly ProvenEntry[]> {
   const { event } = options
@@ -119,7 +135,12 @@ async function verify(
     await verifySummary(input, handed.summary, options, keys)
     return []
   }
-  const { policy, leaves } = await verifyHanded(input, handed, { ...options, keysPath: options.keys, keys })
+  const { policy, leaves } = await verifyHanded(input, handed, {
+    ...options,
+    keysPath: options.keys,
+    keys,
+    knowledge,
+  })
   const isRenewed = leaves.some((leaf) => leaf.isRenewed)
   const verified = leaves.map(({ proven, envelope }) => {
     return { proven, payload: fromUtf8(envelope.payload), record: recordText(envelope)?.line }
@@ -132,7 +153,12 @@ async function verify(
     printText(
       `The proof is older than the policy. Its own certificate was not checked: the tree size, the cosigners and their times\nbelow are those of the certificate in ${treeDirectory(path)}.\n`,
     )
-  const used = { path, isBundled, outside: outsideWitnesses(parsePolicy(fromUtf8(policy.bytes))) }
+  const used = {
+    path,
+    isBundled,
+    outside: outsideWitnesses(parsePolicy(fromUtf8(policy.bytes))),
+    hasTimeStamp: hasTimeStamp(handed.files),
+  }
   if (options.json) {
     for (const entry of shown) {
       const { value, members } = verdictJson(entry, used)
@@ -162,9 +188,13 @@ function entriesWith(event: string, entries: readonly ProvenEntry[]): readonly P
 async function verifySummary(
   input: string,
   envelope: Envelope,
-  { json, keys: keysPath }: Options,
+  { json, keys: keysPath, checkpoint, tsaRoots, compromised }: Options,
   keys: readonly PublicKey[] | undefined,
 ): Promise<void> {
+  if (checkpoint ?? tsaRoots ?? compromised) {
+    const message = `${input} is the summary of an audit. --checkpoint, --tsa-roots and --compromised apply only to proofs.`
+    throw new OperationError('usage', message)
+  }
   if (!keys) {
     const message = `Nothing is verified. ${input} is the summary of an audit. Give the public key of the auditor with --keys.`
     throw new OperationError('not-judged', message, { unfit: 'keys' })

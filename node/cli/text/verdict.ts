@@ -10,6 +10,7 @@ import { spellTime } from '../../../src/notes/time.ts'
 import { counted, factSheet, jsonWith, table } from '../../platform/text.ts'
 import { changeEffect } from './change.ts'
 import { chooseEvent, claimLines, payloadText, senderLines, sendersIn } from './entry.ts'
+import { longTermJson, longTermText } from './long-term.ts'
 import { type ProvenField, provenFieldLine } from './sealed-fields.ts'
 
 export interface ProvenEntry {
@@ -21,13 +22,15 @@ export interface ProvenEntry {
   readonly sealed: readonly ProvenField[]
 }
 
-/** The policy that the proof satisfies. */
+/** The policy that the proof satisfies, or the saved checkpoint that replaces it. */
 export interface PolicyUsed {
   readonly path: string
   /** The names of its witnesses that are no validators of the ledger. */
   readonly outside: ReadonlySet<string>
   /** For --trust-bundled-policy: nobody but the sender of the proof vouches for the policy. */
   readonly isBundled: boolean
+  /** Whether the proof claims to have a time stamp. */
+  readonly hasTimeStamp?: boolean
 }
 
 /** The members of one line of `qat verify --json`, as JSON texts where the payload must keep its digits. */
@@ -51,21 +54,23 @@ export function verdictJson(
     events: claims.map((claim, i) => ({ ...claim, ...senders[i] })),
     ...(sealed.length > 0 && { sealed }),
   }
+  const policy = {
+    file: path,
+    trusted: !isBundled,
+    ...(policySequence !== undefined && { changes: policySequence }),
+  }
   const value = {
     ok: true,
     origin,
     index,
     size,
     root,
-    recordedBy: spellTime(recordedBy),
+    recordedBy: proven.bySavedCheckpoint ? null : spellTime(recordedBy),
     cosigners: proven.cosigners.filter((each) => !isOutside(each)).map(timed),
     witnesses: proven.cosigners.filter(isOutside).map(timed),
     ...(proven.misdated.length > 0 && { misdated: proven.misdated.map(timed) }),
-    policy: {
-      file: path,
-      trusted: !isBundled,
-      ...(policySequence !== undefined && { changes: policySequence }),
-    },
+    ...(proven.bySavedCheckpoint ? { checkpoint: { file: path } } : { policy }),
+    ...longTermJson(proven),
     changes,
     // The first release had these members at the top.
     ledger: origin,
@@ -95,6 +100,7 @@ export function verdictText(
   const claims = chosen ? [chosen.claim] : proven.claims
   const signed = proven.entrySignature === 'verified'
   const timed = ({ name, timestamp }: Cosigner) => `${name} at ${spellTime(timestamp)}`
+  const longTerm = longTermText([proven], policy.hasTimeStamp === true)
   const isEntry = proven.kind === 'entry'
   const facts = factSheet([
     ['Ledger', proven.origin],
@@ -115,14 +121,18 @@ export function verdictText(
     ...(record === undefined ? [] : [['Record', record] as const]),
     ...claimLines({ claims }, undefined, chosen?.place).map((line) => ['Event', line] as const),
     ...sealed.map((field) => ['Encrypted', provenFieldLine(field)] as const),
-    ['Policy', policyText(policy)],
+    trustedFact(proven, policy),
+    ...longTerm.facts,
   ])
   const validators = proven.cosigners.filter(({ name }) => !policy.outside.has(name))
   const isHybrid = validators.length > 0 && validators.every(({ ed25519 }) => ed25519 !== undefined)
   const kinds = `quantum-safe signatures (ML-DSA)${isHybrid ? ', and classical ones (Ed25519)' : ''}`
   const proves = [
     'this entry is at this index of the ledger, and neither it nor earlier entries can change.',
-    `the cosigners above signed that by the times above, with ${kinds}.`,
+    ...(proven.bySavedCheckpoint
+      ? []
+      : [`the cosigners above signed that by the times above, with ${kinds}.`]),
+    ...longTerm.proves,
     ...(proven.changes.length > 0
       ? ['the validators certified each membership change above, which were made after the policy.']
       : []),
@@ -130,6 +140,7 @@ export function verdictText(
   ]
   const open = [
     'that the content of the event is true.',
+    ...longTerm.open,
     ...(proven.submitter
       ? ["that the submitter's name and team were the newest of its key: the sender chose the record."]
       : []),
@@ -168,10 +179,12 @@ export function summaryText(
 export function setText(entries: readonly ProvenEntry[], policy: PolicyUsed): string {
   const proven = entries.map((entry) => entry.proven)
   const [first] = proven as [Proven]
+  const longTerm = longTermText(proven, policy.hasTimeStamp === true)
+  const isCosigned = !first.bySavedCheckpoint
   const rows = proven.map((proof) => [
     String(proof.index),
     proof.recorded ? formatInstant(proof.recorded.time) : '-',
-    proof.recorded ? `${Math.ceil(proof.recorded.withinMs / 1_000)} s` : '-',
+    proof.recorded && isCosigned ? `${Math.ceil(proof.recorded.withinMs / 1_000)} s` : '-',
     proof.submitter?.name ?? '-',
     claimLines(proof, 1).join(', ') || proof.kind,
   ])
@@ -179,10 +192,13 @@ export function setText(entries: readonly ProvenEntry[], policy: PolicyUsed): st
     ['Ledger', first.origin],
     [
       'Cosigned',
-      first.cosigners.map(({ name, timestamp }) => `${name} at ${spellTime(timestamp)}`).join(', '),
+      isCosigned
+        ? first.cosigners.map(({ name, timestamp }) => `${name} at ${spellTime(timestamp)}`).join(', ')
+        : undefined,
     ],
     ...first.changes.map((change) => [`Change ${change.sequence}`, changeEffect(change)] as const),
-    ['Policy', policyText(policy)],
+    trustedFact(first, policy),
+    ...longTerm.facts,
   ])
   const sealed = entries.flatMap((entry) =>
     entry.sealed.map((field) => `at index ${entry.proven.index}, ${provenFieldLine(field)}`),
@@ -192,12 +208,18 @@ export function setText(entries: readonly ProvenEntry[], policy: PolicyUsed): st
   const proves = [
     'these entries are at these indexes of the ledger, and neither they nor earlier entries can change.',
     ...(isWhole ? [`they are all records of the ledger from index ${from} to ${to}: none is missing.`] : []),
-    'the submitters above signed them, and the cosigners signed the ledger, with quantum-safe signatures (ML-DSA).',
+    `the submitters above signed them${isCosigned ? ', and the cosigners signed the ledger' : ''}, with quantum-safe signatures (ML-DSA).`,
+    ...longTerm.proves,
   ]
   const open = [
     'that the content of the events is true.',
     "that the submitters' names were the newest of their keys: the sender chose the records.",
-    'that the times are closer to the clocks of the cosigners than WITHIN says. A proof of one entry has a tighter bound.',
+    ...(isCosigned
+      ? [
+          'that the times are closer to the clocks of the cosigners than WITHIN says. A proof of one entry has a tighter bound.',
+        ]
+      : []),
+    ...longTerm.open,
     ...(isWhole ? [] : ['that there are no other entries: the sender chose these.']),
   ]
   return [
@@ -208,8 +230,12 @@ export function setText(entries: readonly ProvenEntry[], policy: PolicyUsed): st
   ].join('\n\n')
 }
 
-function policyText({ path, isBundled }: PolicyUsed): string {
-  return isBundled ? 'the one in the proof, as you chose: only its sender vouches for it' : path
+function trustedFact(
+  { bySavedCheckpoint }: Proven,
+  { path, isBundled }: PolicyUsed,
+): readonly [string, string] {
+  if (bySavedCheckpoint) return ['Checkpoint', path]
+  return ['Policy', isBundled ? 'the one in the proof, as you chose: only its sender vouches for it' : path]
 }
 
 function signerText({ submitter, keyids, entrySignature }: Proven): string {

@@ -11,7 +11,8 @@ import { policySequence } from '../../../src/light/next-policy.ts'
 import { encodeProofSet } from '../../../src/light/proof-set.ts'
 import type { PlacedLeaf } from '../../../src/light/records.ts'
 import { type ReadFile, TileSource } from '../../../src/light/tile-source.ts'
-import { encodePolicyUpdates, type PolicyUpdate } from '../../../src/light/updates.ts'
+import { encodeUpdateFiles } from '../../../src/light/update-files.ts'
+import type { PolicyUpdate } from '../../../src/light/updates.ts'
 import { leafHash } from '../../../src/merkle/hash.ts'
 import { TILE_WIDTH } from '../../../src/merkle/tiles.ts'
 import { parseCheckpoint } from '../../../src/notes/checkpoint.ts'
@@ -89,7 +90,7 @@ export async function collectEvidence(
     files: {
       [SET_FILE]: encodeProofSet(certificate, [...entries], placed),
       [BUNDLE_FILES.policy]: utf8(current),
-      ...(later.length > 0 && { [BUNDLE_FILES.updates]: encodePolicyUpdates(later) }),
+      ...encodeUpdateFiles(later),
     },
   }
 }

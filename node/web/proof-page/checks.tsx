@@ -51,6 +51,12 @@ export function Checks({ check, proof }: Props) {
           )
         })}
       </ul>
+      {proof?.hasAnchors && (
+        <p id="anchors" class="muted small">
+          Not checked: the time stamps and saved checkpoints that this proof refers to. To verify them, run{' '}
+          <code>qat verify</code> with <code>--tsa-roots</code> or <code>--checkpoint</code>.
+        </p>
+      )}
       {check?.state === 'running' && proof && (
         <p>
           <progress

@@ -37,6 +37,8 @@ export interface ProofSummary {
   readonly range?: readonly [number, number]
   /** Of the enclosed trust policy. */
   readonly fingerprint?: string
+  /** It claims a time stamp or a tie to a saved checkpoint. The page verifies neither. */
+  readonly hasAnchors?: true
 }
 
 export type Check = { readonly by: PolicySource } & (

@@ -40,6 +40,7 @@ interface OpenProof {
   readonly rows: EventRows
   readonly policy: Uint8Array | undefined
   readonly updates: Uint8Array | undefined
+  readonly moreUpdates: readonly Uint8Array[] | undefined
 }
 
 /** One verification. It is abandoned when another one, or another proof, takes its place. */
@@ -143,14 +144,14 @@ export class ProofSession {
       .then(() => this.#run === run && this.#show())
   }
 
-  async #verifyAll({ set, updates }: OpenProof, policy: Uint8Array, run: Run): Promise<void> {
+  async #verifyAll({ set, updates, moreUpdates }: OpenProof, policy: Uint8Array, run: Run): Promise<void> {
     const { now, pause } = this.#ports
     const suite = this.#ports.suite()
     // The events are shown before anything is verified.
     await pause()
     let pausedAt = now()
     let last: Proven | undefined
-    for (const bundle of bundlesOf(set, policy, updates)) {
+    for (const bundle of bundlesOf(set, policy, updates, moreUpdates)) {
       if (this.#run !== run) return
       const verdict = await verifyBundle(suite, bundle, { now: now() })
       const { by } = run.check
@@ -196,7 +197,10 @@ export class ProofSession {
 }
 
 /** Throws FormatError. */
-function openProof({ proofs, policy: text, updates }: ProofPageData, number: number): OpenProof {
+function openProof(
+  { proofs, policy: text, updates, moreUpdates, anchors }: ProofPageData,
+  number: number,
+): OpenProof {
   const set = decodeProofSet(canonicalJson(proofs as Json))
   const rows = new EventRows(set)
   const policy = text === undefined ? undefined : utf8(text)
@@ -209,8 +213,17 @@ function openProof({ proofs, policy: text, updates }: ProofPageData, number: num
     events: rows.search('').length,
     ...(last > first && last - first === entries.length - 1 && { range: [first, last] }),
     ...(policy && { fingerprint: fingerprintOf(policy) }),
+    ...(anchors !== undefined && { hasAnchors: true }),
   }
-  return { summary, set, rows, policy, updates: updates === undefined ? undefined : fromBase64(updates) }
+  const more = moreUpdates?.map((each) => fromBase64(each))
+  return {
+    summary,
+    set,
+    rows,
+    policy,
+    moreUpdates: more,
+    updates: updates === undefined ? undefined : fromBase64(updates),
+  }
 }
 
 function malformed(error: unknown, by: PolicySource): Check {

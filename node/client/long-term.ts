@@ -1,0 +1,96 @@
+/** What a verifier can add to a trust policy, or use instead: a saved checkpoint, time stamps and compromised keys. */
+import { fromUtf8 } from '../../src/bytes.ts'
+import { isSendersFault } from '../../src/errors.ts'
+import { type Anchor, decodeAnchors } from '../../src/light/anchors.ts'
+import { ANCHORS_FILE, type ProofFiles } from '../../src/light/handed-proof.ts'
+import { type Compromised, cosignerKeyId, type TokenCheck } from '../../src/light/standing.ts'
+import type { Checkpoint } from '../../src/notes/checkpoint.ts'
+import { parsePolicy } from '../../src/notes/policy.ts'
+import { OperationError } from '../platform/operation-error.ts'
+
+export interface CompromisedKey {
+  /** A key id, or the name of a validator or witness, for its key in the trust policy. */
+  readonly key: string
+  /** In ms since 1970. */
+  readonly sinceMs: number
+}
+
+/** What the verifier knows. */
+export interface Knowledge {
+  readonly checkpoint?: Checkpoint | undefined
+  readonly checkToken?: TokenCheck | undefined
+  readonly compromised?: readonly CompromisedKey[] | undefined
+}
+
+/** The same, applied to one proof. */
+export interface LongTerm extends Omit<Knowledge, 'compromised'> {
+  readonly anchors: readonly Anchor[]
+  readonly compromised: Compromised
+}
+
+/** The codes of a proof that may be true, but that this knowledge cannot confirm, with the input that they are about. */
+export const UNCONFIRMED: Readonly<Record<string, 'checkpoint' | 'time-stamp' | 'compromised'>> = {
+  'other-ledger': 'checkpoint',
+  'no-anchor': 'checkpoint',
+  'not-covered': 'checkpoint',
+  'no-time-stamp': 'time-stamp',
+  'compromised-key': 'compromised',
+}
+
+/** Base64url of 32 bytes. */
+const KEY_ID = /^[\w-]{42}[AEIMQUYcgkosw048]$/
+
+/**
+ * Undefined if the verifier knows nothing of the kind. Throws FormatError for corrupt anchors, and OperationError `usage`
+ * for an unknown key.
+ * @param policy undefined with a saved checkpoint
+ */
+export function longTermOf(
+  { checkpoint, checkToken, compromised = [] }: Knowledge,
+  files: ProofFiles,
+  policy: Uint8Array | undefined,
+): LongTerm | undefined {
+  if (!checkpoint && !checkToken && compromised.length === 0) return undefined
+  const file = checkpoint || checkToken ? files[ANCHORS_FILE] : undefined
+  const anchors = file ? decodeAnchors(file, checkToken !== undefined) : []
+  const since = new Map<string, number>()
+  for (const { key, sinceMs } of compromised) {
+    const keyid = keyIdOf(key, policy)
+    since.set(keyid, Math.min(sinceMs, since.get(keyid) ?? sinceMs))
+  }
+  return { checkpoint, checkToken, anchors, compromised: since }
+}
+
+/** A misspelled name must not pass for a key on which the proof does not rest. */
+function keyIdOf(key: string, policy: Uint8Array | undefined): string {
+  const named = new Map(witnessesOf(policy).map((witness) => [witness.name, cosignerKeyId(witness.key)]))
+  const keyid = named.get(key) ?? (KEY_ID.test(key) ? key : undefined)
+  if (keyid !== undefined) return keyid
+  const names = [...named].flatMap(([name, id]) => (id ? [name] : [])).join(', ')
+  const others = names
+    ? `, nor a validator or witness of the trust policy (${names})`
+    : ', and no trust policy in use has that name'
+  throw new OperationError(
+    'usage',
+    `The compromised key ${JSON.stringify(key)} is not a key id of 43 characters${others}.`,
+  )
+}
+
+function witnessesOf(policy: Uint8Array | undefined) {
+  try {
+    return policy ? parsePolicy(fromUtf8(policy)).witnesses : []
+  } catch (cause) {
+    if (!isSendersFault(cause)) throw cause
+    throw new OperationError('file', `The trust policy is not usable: ${cause.message}`, {}, { cause })
+  }
+}
+
+/** Whether the proof claims to have a time stamp. */
+export function hasTimeStamp(files: ProofFiles): boolean {
+  try {
+    return files[ANCHORS_FILE] !== undefined && decodeAnchors(files[ANCHORS_FILE]).some(({ stamp }) => stamp)
+  } catch (error) {
+    if (isSendersFault(error)) return false
+    throw error
+  }
+}
