@@ -14,6 +14,7 @@ import { qkd } from './qkd/feature.ts'
 import { quantum } from './quantum/feature.ts'
 import { retention } from './retention/feature.ts'
 import { sensitive } from './sensitive/feature.ts'
+import { timestamps } from './timestamps/feature.ts'
 import { tracing } from './tracing/feature.ts'
 import { vault } from './vault/feature.ts'
 import { witness } from './witness/feature.ts'
@@ -22,6 +23,7 @@ export const FEATURES: readonly Feature[] = [
   qkd,
   tiles,
   witness,
+  timestamps,
   alerts,
   sensitive,
   retention,

@@ -114,11 +114,11 @@ export const ALGORITHMS: Readonly<Record<string, Algorithm>> = {
     oid: '1.2.840.10045.2.1',
     bits: 128,
     level: 0,
-    use: 'TLS and KME certificates, and tokens of other systems, with P-256, P-384 or P-521',
+    use: 'TLS and KME certificates, time stamps, and tokens of other systems, with P-256, P-384 or P-521',
     risk:
       "A forger can impersonate a node's server, a KME or its client, and obtain their tokens and QKD " +
-      'keys. Links are still protected by ML-KEM-768, and the ledger by ML-DSA signatures.',
-    by: ['openssl', '@peculiar/x509', 'jose'],
+      'keys, or backdate a time stamp. Links are still protected by ML-KEM-768, and the ledger by ML-DSA signatures.',
+    by: ['openssl', '@peculiar/x509', '@peculiar/asn1-x509', 'jose'],
   },
   RSA: {
     primitive: 'signature',
@@ -127,8 +127,8 @@ export const ALGORITHMS: Readonly<Record<string, Algorithm>> = {
     oid: '1.2.840.113549.1.1.1',
     bits: 112,
     level: 0,
-    use: 'tokens of identity providers and CI systems; AWS CloudTrail digests; TLS certificates',
-    risk: 'A forger can log in, or submit events as a job. Earlier entries are not affected.',
+    use: 'tokens of identity providers and CI systems; AWS CloudTrail digests; TLS certificates; time stamps',
+    risk: 'A forger can log in, submit events as a job, or backdate a time stamp. Earlier entries are not affected.',
     by: ['openssl', 'jose'],
   },
   'SHA-256': {
@@ -150,7 +150,7 @@ export const ALGORITHMS: Readonly<Record<string, Algorithm>> = {
     parameterSet: '224',
     bits: 112,
     level: 0,
-    use: 'digests of artifacts at a gate',
+    use: 'digests of artifacts at a gate; to select the certificate of an older time stamp',
     risk: 'It matters only for evidence that names an artifact by this digest.',
     by: OPENSSL,
   },
