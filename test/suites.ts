@@ -318,6 +318,12 @@ export const SUITES: readonly Suite[] = [
     seconds: 120,
   },
   {
+    name: 'completeness',
+    tests: long('completeness'),
+    paths: ['node/features/completeness/**', 'node/ledger/epochs/**', 'src/ledger/epoch*.ts'],
+    seconds: 120,
+  },
+  {
     name: 'sources',
     tests: long('sources'),
     paths: [

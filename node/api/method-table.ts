@@ -624,6 +624,69 @@ export interface Methods {
       }[]
     }
   }
+  /** Proves which entries of a period answer some questions, in pages of epochs. */
+  readonly 'entry.complete': {
+    readonly params: {
+      /** Each has one or more of source, type, subject, submitter and payloadType */
+      readonly questions: Readonly<JsonObject[]>
+      /** Recorded at this RFC 3339 time or later */
+      readonly from: string
+      /** Recorded before this RFC 3339 time */
+      readonly to: string
+      /** The `next` of the previous page */
+      readonly next?: number
+    }
+    readonly result: {
+      /** Whether the protocol version in force has epochs */
+      readonly active: boolean
+      /** Final epoch leaves cover all blocks before this time */
+      readonly reach?: string
+      /** The least `from` that can be proved; absent if epochs start at genesis */
+      readonly earliest?: string
+      /** As in complete.json. They end with the newest epoch if `to` is later than `reach` */
+      readonly epochs: JsonObject[]
+      /** The records of epochs of this page whose rows were deleted with pruned entries */
+      readonly gone: JsonObject[]
+      /** The leaf of the last of `epochs` */
+      readonly leaf?: {
+        readonly index: number
+        /** 32 bytes in lower-case hex */
+        readonly id: string
+      }
+      /** Absent on the last page */
+      readonly next?: number
+    }
+  }
+  /** Ends the open epoch if necessary, and waits until its leaf is final. */
+  readonly 'epoch.close': {
+    readonly params: {
+      /** Cover all blocks before this RFC 3339 time; by default all present blocks */
+      readonly until?: string
+      /** Respond after this time even if the leaf is not final */
+      readonly timeoutMs?: number
+    }
+    readonly result: {
+      /** Whether the protocol version in force has epochs */
+      readonly active: boolean
+      /** Final epoch leaves cover all blocks before this time */
+      readonly reach?: string
+      /** If false, repeat the call */
+      readonly closed: boolean
+      /** Time until a request can end the epoch */
+      readonly waitMs?: number
+    }
+  }
+  /** Gets a part of the file of an epoch, for an observer that cannot rebuild it. */
+  readonly 'epoch.rows': {
+    readonly params: {
+      readonly number: number
+      readonly position: number
+    }
+    readonly result: {
+      /** base64; empty at the end of the file, and if the node has none */
+      readonly part: string
+    }
+  }
   /** Returns the retention policy, and what this node has pruned. */
   readonly 'retention.status': {
     readonly params: Record<string, never>
@@ -1264,6 +1327,12 @@ export type ClusterStatus = {
     readonly progress?: number
     /** RFC 3339, UTC */
     readonly scrubbed?: string
+  }
+  /** Final epoch leaves, and the time before which they cover all blocks; absent under protocol version 1 */
+  readonly epochs?: {
+    readonly count: number
+    /** RFC 3339, UTC */
+    readonly reach?: string
   }
   /** Certificates of this node that expire soon */
   readonly endings: {

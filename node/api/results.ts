@@ -206,6 +206,15 @@ export const ClusterStatus = Type.Object({
       { description: 'What the scrubber of this node has found and repaired since the node started' },
     ),
   ),
+  epochs: Optional(
+    Type.Object(
+      { count: Index, reach: Optional(Time) },
+      {
+        description:
+          'Final epoch leaves, and the time before which they cover all blocks; absent under protocol version 1',
+      },
+    ),
+  ),
   endings: Type.Array(
     Type.Object({
       use: Type.String({ description: 'Purpose of the certificate' }),

@@ -262,6 +262,7 @@ async function startOnce(
     })
     const opened = await openFeatures(features, kernel, config.features, options.given, closers)
     const sources = options.sources?.map(({ rpc, token }) => rpcSource(rpc, name, token))
+    kernel.sources = sources?.map(({ call }) => call) ?? []
     const network = sources
       ? { ...noPeers, links: () => [] }
       : await createNetwork({

@@ -48,7 +48,7 @@ const BACKOFF_MS_MAX = 2_000
 
 /** The ledger's own methods, which every node answers alike, and which may be repeated. */
 const IDEMPOTENT =
-  /^(?:entry\.\w+|submission\.status|(?:block|checkpoint|policy|membership|genesis|access)\.get|proof\.\w+|ledger\.sync|policy\.updates|(?:node|cluster)\.status|vault\.rules|rpc\.discover)$/
+  /^(?:entry\.\w+|epoch\.close|submission\.status|(?:block|checkpoint|policy|membership|genesis|access)\.get|proof\.\w+|ledger\.sync|policy\.updates|(?:node|cluster)\.status|vault\.rules|rpc\.discover)$/
 
 /** With several nodes, a call waits at most this long at one of them, so that a silent node leaves time for the others. */
 const FAILOVER_WAIT_MS = 8_000

@@ -1,4 +1,5 @@
 /** The features of a node, one line each. */
+
 import type { Feature } from '../plugin/feature.ts'
 import { mirrors } from '../sinks/mirrors/feature.ts'
 import { tiles } from '../sinks/tiles/feature.ts'
@@ -6,6 +7,7 @@ import { cloudtrail } from '../sources/cloudtrail/feature.ts'
 import { collector } from '../sources/collector/feature.ts'
 import { webhooks } from '../sources/webhooks/feature.ts'
 import { alerts } from './alerts/feature.ts'
+import { completeness } from './completeness/feature.ts'
 import { counts } from './counts/feature.ts'
 import { dashboard } from './dashboard/feature.ts'
 import { jobs } from './jobs/feature.ts'
@@ -26,6 +28,7 @@ export const FEATURES: readonly Feature[] = [
   timestamps,
   alerts,
   sensitive,
+  completeness,
   retention,
   login,
   jobs,

@@ -30,6 +30,7 @@ import {
 import {
   createGenesis,
   DEFAULT_LIMITS,
+  FOUNDING_LIMITS,
   type Genesis,
   readGenesis,
   verifyGenesis,
@@ -50,6 +51,7 @@ import {
   policyOf,
   type Quorums,
 } from '../../src/ledger/membership.ts'
+import { checkRules, RULES } from '../../src/ledger/rules.ts'
 import { BLOCK_BYTES_MAX, BLOCK_ENTRIES_MAX, ENVELOPE_SIGNATURES_MAX } from '../../src/limits.ts'
 import { printPolicy } from '../../src/notes/policy.ts'
 import { gatewayName } from '../api/own-event.ts'
@@ -253,7 +255,7 @@ export async function proposeGenesis(
     time: Date.now(),
     ...defaultQuorums(teams.length),
     ...rules,
-    limits: DEFAULT_LIMITS,
+    limits: FOUNDING_LIMITS,
   }
   const members = teams.flatMap((team) => team.members)
   const genesis = await createGenesis(parameters, members, [signer])
@@ -307,7 +309,9 @@ export function readProposal(bytes: Uint8Array): Proposal {
         'genesis, so the ledger would stall until then. Correct the clocks of both machines, and ask for ' +
         'a new proposal.',
     )
-  if (!equalBytes(canonicalJson({ ...limits }), canonicalJson({ ...DEFAULT_LIMITS })))
+  checkRules(genesis.membership.rules, RULES)
+  const proposed = canonicalJson({ ...limits })
+  if (![DEFAULT_LIMITS, FOUNDING_LIMITS].some((usual) => equalBytes(proposed, canonicalJson({ ...usual }))))
     throw new FormatError(
       'bad-genesis',
       'It has unusual limits for blocks, which no version of "qat ledger ceremony" proposes.',

@@ -8,7 +8,7 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { toHex, utf8 } from '../../src/bytes.ts'
 import type { MlDsaAlg } from '../../src/crypto/suite.ts'
-import { createGenesis, DEFAULT_LIMITS } from '../../src/ledger/genesis.ts'
+import { createGenesis, FOUNDING_LIMITS } from '../../src/ledger/genesis.ts'
 import type { Member, Submitter } from '../../src/ledger/member.ts'
 import { defaultCosigners, policyOf } from '../../src/ledger/membership.ts'
 import { printPolicy } from '../../src/notes/policy.ts'
@@ -89,7 +89,7 @@ async function makeCluster(options: ClusterOptions): Promise<Cluster> {
     time: Date.now(),
     cosigners: options.cosigners ?? defaultCosigners(options.nodes.length),
     adminQuorum: 1,
-    limits: DEFAULT_LIMITS,
+    limits: FOUNDING_LIMITS,
   }
   const genesis = await createGenesis(parameters, members, [admin.signer])
   admin.seed.fill(0)

@@ -1,5 +1,5 @@
 /**
- * The kernel: what a node offers to its features. It has five narrow ports, and lets features provide keys for links
+ * The kernel: what a node offers to its features. It has six narrow ports, and lets features provide keys for links
  * and witnesses for certificates. It knows nothing about the features.
  *
  *   intake  takes entries and events, returns a submission with its stages
@@ -7,10 +7,12 @@
  *   follow  yields the log as it grows: feed.ts
  *   outbox  records the node's own events: outbox.ts
  *   pruner  removes the content of old entries from this node
+ *   epochs  reads blocks for epochs, and signs and submits their leaves: epochs.ts
  */
+
 import { join } from 'node:path'
 import { invariant } from '../../src/errors.ts'
-import type { JsonObject } from '../../src/json.ts'
+import type { Json, JsonObject } from '../../src/json.ts'
 import type { LinkKeys } from '../links/encrypter.ts'
 import type { LinkSession } from '../links/session.ts'
 import type { Clock } from '../platform/clock.ts'
@@ -20,6 +22,7 @@ import type { Meters } from '../platform/metrics.ts'
 import { checkedKv } from '../store/checked-kv.ts'
 import type { Kv } from '../store/kv.ts'
 import { openLevel } from '../store/level.ts'
+import type { EpochPort } from './epochs.ts'
 import type { Outbox } from './outbox.ts'
 import type { Intake, LedgerService, Pruner, Reader } from './service.ts'
 import type { StepListener } from './steps.ts'
@@ -42,6 +45,7 @@ export interface Kernel {
   readonly reader: Reader
   readonly follow: LedgerService['follow']
   readonly pruner: Pruner
+  readonly epochs: EpochPort
   readonly outbox: Pick<Outbox, 'record' | 'size'>
   /**
    * Opens a store of a feature's own, in `folder` of the node's folder. Its writes do not wait for those of the ledger. The
@@ -53,6 +57,8 @@ export interface Kernel {
    * with a QatError if there is no answer in time.
    */
   readonly askPeer: AskPeer
+  /** On an observer, which has no peers: calls a JSON-RPC method of each node that it may follow. Otherwise empty. */
+  readonly sources: readonly CallSource[]
   readonly links: {
     /** Sets the source of link keys. Call it before the node is open. */
     keyBy(keys: LinkKeys): void
@@ -81,6 +87,8 @@ export interface Kernel {
  */
 export type PruneListener = (height: number, entries: number) => Promise<void>
 
+export type CallSource = (method: string, params: JsonObject) => Promise<Json>
+
 export type AskPeer = (
   to: string,
   feature: string,
@@ -97,6 +105,8 @@ export type SealRaw = (event: JsonObject, raw: string, dataSubject: string) => P
 
 export type KernelBase = Pick<Kernel, 'name' | 'ledger' | 'dir' | 'clock' | 'logger' | 'meters' | 'outbox'>
 
+type OpenNode = LedgerService & Pick<Kernel, 'epochs'>
+
 /** The kernel that features get while the node opens. `bind` connects it to the node. */
 export class OpeningKernel implements Kernel {
   readonly name: string
@@ -107,10 +117,11 @@ export class OpeningKernel implements Kernel {
   readonly meters: Meters
   readonly outbox: Pick<Outbox, 'record' | 'size'>
   linkKeys: LinkKeys
+  sources: readonly CallSource[] = []
   witnesses: OutsideWitnesses | undefined
   steps: StepListener | undefined
   #sealRaw: SealRaw | undefined
-  #service: LedgerService | undefined
+  #service: OpenNode | undefined
   #sessions: () => LinkSession[] = () => []
   #askPeer: AskPeer | undefined
   #sensitive: (() => Promise<ReadonlySet<number>>) | undefined
@@ -130,13 +141,13 @@ export class OpeningKernel implements Kernel {
   }
 
   /** Connects the ports to the open node. */
-  bind(service: LedgerService, sessions: () => LinkSession[], askPeer: AskPeer): void {
+  bind(service: OpenNode, sessions: () => LinkSession[], askPeer: AskPeer): void {
     this.#service = service
     this.#askPeer = askPeer
     this.#sessions = sessions
   }
 
-  get #opened(): LedgerService {
+  get #opened(): OpenNode {
     invariant(this.#service, 'The node is not open yet.')
     return this.#service
   }
@@ -147,6 +158,10 @@ export class OpeningKernel implements Kernel {
 
   get reader(): Reader {
     return this.#opened
+  }
+
+  get epochs(): EpochPort {
+    return this.#opened.epochs
   }
 
   get pruner(): Pruner {

@@ -216,7 +216,10 @@ export interface PruneRules {
 
 /** Removes the content of old entries from this node. */
 export interface Pruner {
-  /** Prunes an applied block: see store/pruning.ts. Returns undefined if the block is too new for that. */
+  /**
+   * Prunes an applied block: see store/pruning.ts. Returns undefined if the block is too new for that. Throws ServiceError
+   * not-final while its epoch has no final leaf.
+   */
   prune(height: number, rules: PruneRules): Promise<Pruned | undefined>
   /** Gives the room of these blocks back to the disk. */
   compact(fromHeight: number, toHeight: number): Promise<void>

@@ -2,6 +2,7 @@
  * A running node as its callers see it (`LedgerService`). It connects submissions, questions and followers with the
  * present replica.
  */
+
 import type { Signer } from '../../src/crypto/suite.ts'
 import { errorMessage } from '../../src/errors.ts'
 import type { JsonObject } from '../../src/json.ts'
@@ -15,17 +16,18 @@ import type { BlockView, BundleFiles, CheckpointView, EntryView, Submission } fr
 import type { Stage } from '../api/stages.ts'
 import { Feed } from '../kernel/feed.ts'
 import type { Outbox } from '../kernel/outbox.ts'
-import type {
-  EventAnswer,
-  EventVerdict,
-  FollowOptions,
-  LedgerService,
-  LedgerView,
-  OnRead,
-  Principal,
-  Progress,
-  PruneRules,
-  Sender,
+import {
+  type EventAnswer,
+  type EventVerdict,
+  type FollowOptions,
+  type LedgerService,
+  type LedgerView,
+  type OnRead,
+  type Principal,
+  type Progress,
+  type PruneRules,
+  type Sender,
+  ServiceError,
 } from '../kernel/service.ts'
 import type { StepListener } from '../kernel/steps.ts'
 import { boundedLog } from '../platform/bounded-log.ts'
@@ -33,6 +35,7 @@ import { nextTurn } from '../platform/clock.ts'
 import type { Meters } from '../platform/metrics.ts'
 import type { AppliedBlock } from '../store/derived.ts'
 import type { Pruned } from '../store/pruning.ts'
+import { Epochs } from './epochs/epochs.ts'
 import { checkEvents } from './event-check.ts'
 import { type Accusation, EvidenceCollector, type EvidencePorts } from './evidence/evidence.ts'
 import { answerFor, eventsOfGateway, stampEvent } from './intake/gateway.ts'
@@ -89,6 +92,7 @@ export interface LedgerNodePorts extends Omit<ReplicaPorts, Provided>, Membershi
 }
 
 export class LedgerNode implements LedgerService {
+  readonly epochs: Epochs
   readonly #ports: LedgerNodePorts
   readonly #metrics: LedgerMeters
   readonly #pool = new Pool()
@@ -129,8 +133,18 @@ export class LedgerNode implements LedgerService {
       metrics,
       logger,
     })
+    const finalSize = () => Math.min(lifecycle.replica.finalSize, store.tip.size)
+    this.epochs = new Epochs({
+      ...ports,
+      reader,
+      finalSize,
+      suite: ports.suites.ordinary,
+      maySign: () => lifecycle.replica.maySign,
+      submit: (...given) => this.submit(...given),
+    })
     this.#view = new View({
       ...ports,
+      epochs: this.epochs.leaves,
       pool,
       lifecycle,
       members: this.#members,
@@ -138,7 +152,6 @@ export class LedgerNode implements LedgerService {
       reader,
     })
     clusterMeters(ports.meters, () => this.#view.cluster)
-    const finalSize = () => Math.min(lifecycle.replica.finalSize, store.tip.size)
     this.#feed = new Feed({
       get size() {
         return store.tip.size
@@ -236,14 +249,17 @@ export class LedgerNode implements LedgerService {
       for (const [i, { id }] of entries.entries())
         this.#submissions.ordered(id, { index: firstIndex + i, height })
       this.#feed.applied(height, entries)
+      this.epochs.applied({ block, entries })
     }
     this.#feed.moved()
+    this.epochs.moved()
   }
 
   #onFinal(size: number): void {
     this.#waiters.final(size)
     this.#observers.final(size)
     this.#feed.moved()
+    this.epochs.moved()
   }
 
   /** Records evidence in the ledger. Every node that has found it does so, so that a single one cannot hide it. */
@@ -321,6 +337,11 @@ export class LedgerNode implements LedgerService {
     const fullTiles = TILE_WIDTH * Math.floor(this.replica.finality.size / TILE_WIDTH)
     if (!facts || facts.time > until || facts.size > fullTiles || height === store.tip.height)
       return undefined
+    if (await this.epochs.leaves.isAwaited(facts)) {
+      throw new ServiceError('not-final', `Pruning waits for the epoch leaf that covers block ${height}.`, {
+        height,
+      })
+    }
     return store.pruning.prune({
       height,
       isDue: (entry) => isDue(entry, facts.time),

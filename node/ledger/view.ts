@@ -1,4 +1,5 @@
 /** What a node reports about itself, its cluster and its ledger: see `LedgerView`. */
+
 import { toBase64 } from '../../src/bytes.ts'
 import type { Signer } from '../../src/crypto/suite.ts'
 import { formatInstant } from '../../src/json.ts'
@@ -13,6 +14,7 @@ import type { Clock } from '../platform/clock.ts'
 import type { Ending } from '../platform/expiry.ts'
 import { VERSION } from '../platform/version.ts'
 import type { LedgerStore } from '../store/ledger-store.ts'
+import type { FinalLeaves } from './epochs/final-leaves.ts'
 import type { EvidenceCollector } from './evidence/evidence.ts'
 import type { Pool } from './intake/pool.ts'
 import type { Lifecycle } from './lifecycle.ts'
@@ -38,6 +40,7 @@ export interface ViewPorts {
   readonly members: Pick<MembershipWatch, 'standingIn' | 'recoveryNote'>
   readonly evidence: () => Pick<EvidenceCollector, 'accusations'>
   readonly reader: () => Pick<LedgerReader, 'policy'>
+  readonly epochs: Pick<FinalLeaves, 'isActive' | 'known'>
   /** The newest rules for blocks that this release knows. */
   readonly rules?: number
   /** Certificates that end soon. */
@@ -100,6 +103,7 @@ export class View implements LedgerView {
           : readinessOf(common, takesEntries, stall.isStalled),
       sequence,
       ...(note === undefined ? {} : { note }),
+      ...this.#epochs,
       ...(scrubbed && { store: scrubbed() }),
       endings: endings().map(({ use, endsAt, warning, text }) => {
         return { use, ends: formatInstant(endsAt), days: warning, text }
@@ -108,6 +112,12 @@ export class View implements LedgerView {
         return { kind, accused, hash }
       }),
     }
+  }
+
+  get #epochs(): Pick<ClusterStatus, 'epochs'> {
+    const { isActive, known } = this.#ports.epochs
+    if (!known) return isActive ? { epochs: { count: 0 } } : {}
+    return { epochs: { count: known.record.number + 1, reach: formatInstant(known.record.after) } }
   }
 
   /** See Progress. */

@@ -6,16 +6,19 @@
 import { fromHex, toHex } from '../bytes.ts'
 import { keyId } from '../crypto/keys.ts'
 import { FormatError, RefusedError } from '../errors.ts'
+import { ENVELOPE_SIGNATURES_MAX } from '../limits.ts'
 import type { Block, SealPlace } from './block.ts'
 import { adminsOf, applyChange, type Change } from './change.ts'
 import type { Envelope } from './dsse.ts'
 import { type Entry, entryAt, type SignatureCheck, signatureCheck, uniqueHashes } from './entry.ts'
+import type { EpochStatement } from './epoch-record.ts'
 import type { Claim } from './event.ts'
 import type { Genesis, GenesisParameters } from './genesis.ts'
 import type { Submitter } from './member.ts'
 import type { Membership } from './membership.ts'
 import { maySpeak } from './pattern.ts'
 import { PAYLOAD_TYPES } from './payload-types.ts'
+import { EPOCH_RULES } from './rules.ts'
 
 /** The part of the chain's state that is needed to check the next block. */
 export interface ChainState {
@@ -151,13 +154,15 @@ export function checkBlock(
 /**
  * Checks whether this ledger accepts an entry. An event needs the signature of a known submitter that may log every
  * source and type in it, and must not name another ledger. A membership change must fit the current members. It has enough
- * admins' signatures, and so has a decision. Returns the signatures that the caller must verify. Throws RefusedError.
+ * admins' signatures, and so has a decision. An epoch leaf has those of enough validators.
+ * Returns the signatures that the caller must verify. Throws RefusedError.
  */
 export function checkEntry(
-  state: Pick<ChainState, 'parameters' | 'membership'>,
+  state: Pick<ChainState, 'parameters' | 'membership' | 'size'>,
   entry: Entry,
 ): SignatureCheck[] {
-  const { envelope, claims, change } = entry
+  const { envelope, claims, change, epoch } = entry
+  if (epoch) return checkEpoch(state, envelope, epoch)
   if (change) return checkChange(state, envelope, change)
   if (envelope.payloadType === PAYLOAD_TYPES.decision) return checkDecision(state, envelope, claims)
   if (envelope.signatures.length !== 1) {
@@ -220,6 +225,37 @@ function checkDecision(
     throw new RefusedError('wrong-ledger', `The decision was signed for ledger ${ledger}.`, { ledger })
   }
   return adminSignatures(membership, envelope)
+}
+
+/** How many validators must sign an epoch leaf: as many as cosign, or as an envelope has room for. */
+export function epochQuorum({ cosigners }: Pick<Membership, 'cosigners'>): number {
+  return Math.min(cosigners, ENVELOPE_SIGNATURES_MAX)
+}
+
+/** It does not check the record against the blocks, so that ordering never waits for the rows. The signers have done that. */
+function checkEpoch(
+  { parameters, membership, size }: Pick<ChainState, 'parameters' | 'membership' | 'size'>,
+  envelope: Envelope,
+  { ledger, record }: EpochStatement,
+): SignatureCheck[] {
+  if (membership.rules < EPOCH_RULES) {
+    throw new RefusedError('not-permitted', `Epoch leaves need protocol version ${EPOCH_RULES}.`)
+  }
+  if (ledger !== parameters.ledger) {
+    throw new RefusedError('wrong-ledger', `The epoch leaf was signed for ledger ${ledger}.`, { ledger })
+  }
+  if (record.end > size)
+    throw new RefusedError('bad-chain', 'An epoch must end before the block with its leaf.')
+  const signers = envelope.signatures.map(({ keyid }) => {
+    const validator = membership.validators.find(({ nodeKey }) => keyId(nodeKey) === keyid)
+    if (validator) return validator
+    throw new RefusedError('unknown-key', `No validator of this ledger has the key ${keyid}.`, { keyid })
+  })
+  const quorum = epochQuorum(membership)
+  if (signers.length < quorum || new Set(signers).size < signers.length) {
+    throw new RefusedError('not-permitted', `An epoch leaf needs one signature each of ${quorum} validators.`)
+  }
+  return signers.map(({ nodeKey }, i) => signatureCheck(envelope, i, nodeKey))
 }
 
 function adminSignatures(membership: Membership, envelope: Envelope): SignatureCheck[] {

@@ -2,7 +2,8 @@
  * An entry: a signed submission of events or of a membership change. It is one leaf of the tree, and its id is its
  * leaf hash.
  */
-import { toHex } from '../bytes.ts'
+
+import { toHex, utf8 } from '../bytes.ts'
 import { sha256 } from '../crypto/hash.ts'
 import { keyId } from '../crypto/keys.ts'
 import type { PublicKey, SignatureSuite, Signer } from '../crypto/suite.ts'
@@ -11,6 +12,7 @@ import { leafHash } from '../merkle/hash.ts'
 import type { Block } from './block.ts'
 import { type Change, decodeChange } from './change.ts'
 import { decodeEnvelope, type Envelope, encodeEnvelope, pae, respell, signEnvelope } from './dsse.ts'
+import { decodeEpochPayload, type EpochStatement } from './epoch-record.ts'
 import { type Claim, readClaims, readNewClaims } from './event.ts'
 import type { Hole } from './hole.ts'
 import { PAYLOAD_TYPES } from './payload-types.ts'
@@ -23,13 +25,16 @@ export interface Entry {
   /** `hash` in hex: the entry's id. */
   readonly id: string
   readonly envelope: Envelope
-  /** The events in the entry; empty for a membership change. */
+  /** The events in the entry; empty for a membership change and an epoch leaf. */
   readonly claims: readonly Claim[]
   /** The change of membership that the entry carries, if it carries one. */
   readonly change?: Change
+  /** Set for an epoch leaf. */
+  readonly epoch?: EpochStatement
   /**
    * The names under which a ledger records the content once: a CloudEvent has its source and id, and a statement, which
-   * has no id, its signer and payload. So a repeated submission is detected although its signature differs.
+   * has no id, its signer and payload. So a repeated submission is detected although its signature differs. An epoch leaf
+   * has a name that no event can take.
    */
   readonly names: readonly string[]
   /** Set if the content was pruned. Then the entry has nothing else but `hash` and `id`. */
@@ -42,6 +47,19 @@ export interface Entry {
  */
 export function decodeEntry(bytes: Uint8Array, hash: Uint8Array = leafHash(bytes)): Entry {
   const envelope = decodeEnvelope(bytes)
+  // Only here: nobody may submit or sign an epoch leaf like other entries.
+  if (envelope.payloadType === PAYLOAD_TYPES.epoch) {
+    const epoch = decodeEpochPayload(envelope.payload)
+    return {
+      bytes,
+      hash,
+      id: toHex(hash),
+      envelope,
+      claims: [],
+      epoch,
+      names: [`epoch ${epoch.record.number}`],
+    }
+  }
   return entryOf(bytes, hash, envelope, readPayload(envelope.payloadType, envelope.payload, readClaims))
 }
 
@@ -63,9 +81,16 @@ export function entryAt({ leaves, leafHashes, holes }: Block, place: number): En
 /**
  * Hashes that a chain has only once: that of the leaf, and for a decision that of its payload, too. Otherwise a lying
  * proposer could repeat an old decision as a new leaf, with the admins' signatures in another order or without some of them.
+ * An epoch leaf has that of its number, so that an epoch has one record.
  */
-export function uniqueHashes({ hash, envelope }: Entry): readonly Uint8Array[] {
+export function uniqueHashes({ hash, envelope, epoch }: Entry): readonly Uint8Array[] {
+  if (epoch) return [hash, epochNumberHash(epoch.record.number)]
   return envelope.payloadType === PAYLOAD_TYPES.decision ? [hash, sha256(envelope.payload)] : [hash]
+}
+
+/** No leaf and no decision has this hash, since the hashed bytes begin with neither 00 nor JSON. */
+export function epochNumberHash(number: number): Uint8Array {
+  return sha256(utf8(`epoch ${number}`))
 }
 
 /**

@@ -2,6 +2,7 @@
  * Genesis: block 0. Its first leaf has the ledger's parameters and the leaf hashes of the founding member records.
  * Each further leaf is one of these records. An admin signs every leaf, the seal included.
  */
+
 import { fromHex, toHex } from '../bytes.ts'
 import { keyId } from '../crypto/keys.ts'
 import type { SignatureSuite, Signer } from '../crypto/suite.ts'
@@ -32,6 +33,7 @@ import { type Admin, decodeMember, encodeMember, type Member } from './member.ts
 import { checkLogKeys, checkMajority, type Membership, membershipOf } from './membership.ts'
 import { checkOrigin, GENESIS_PROPOSER, ORIGIN_BYTES_MAX } from './names.ts'
 import { PAYLOAD_TYPES } from './payload-types.ts'
+import { RULES } from './rules.ts'
 
 export interface GenesisParameters {
   /** The ledger's name, which is its C2SP checkpoint origin: a schema-less URL such as `audit.example/payments`. */
@@ -55,10 +57,28 @@ export interface Genesis {
   readonly block: Block
 }
 
+/** With these, a ledger starts under protocol version 1. */
 export const DEFAULT_LIMITS: GenesisParameters['limits'] = {
   blockEntries: BLOCK_ENTRIES_MAX,
   blockBytes: 2_097_152,
   clockSkewMs: CLOCK_SKEW_MS_MAX,
+}
+
+/**
+ * The limits of a new ledger, which starts under the newest protocol version. Released clients reject a genesis with any
+ * further member, so `blockBytes` carries the version, as its excess over 2 MiB.
+ */
+export const FOUNDING_LIMITS: GenesisParameters['limits'] = {
+  ...DEFAULT_LIMITS,
+  blockBytes: DEFAULT_LIMITS.blockBytes + RULES,
+}
+
+const FOUNDING_RULES_MAX = 255
+
+/** The protocol version of block 1. */
+function foundingRules({ blockBytes }: GenesisParameters['limits']): number {
+  const excess = blockBytes - DEFAULT_LIMITS.blockBytes
+  return excess > 1 && excess <= FOUNDING_RULES_MAX ? excess : 1
 }
 
 /** Creates block 0. `signers` have admins' keys. One is enough for `verifyGenesis`. */
@@ -119,7 +139,7 @@ export function readGenesis(bytes: Uint8Array): Genesis {
       throw bad(`Member record ${i} is not the one it names.`)
     return decodeMember(envelope.payload)
   })
-  const membership = membershipOf(members, parameters)
+  const membership = { ...membershipOf(members, parameters), rules: foundingRules(parameters.limits) }
   checkLogKeys(parameters.ledger, membership)
   const sealed =
     seal.ledger === parameters.ledger &&

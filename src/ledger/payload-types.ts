@@ -37,8 +37,8 @@ export function tooLarge(what: string, payloadType: string, bytes: number): Form
 }
 
 /**
- * The types that submitters may send. Admins may also send changes and decisions. All other leaves come from genesis or a
- * block's proposer.
+ * The types that submitters may send. Admins may also send changes and decisions. All other leaves come from genesis or
+ * from validators.
  */
 export const SUBMITTED: readonly string[] = [PAYLOAD_TYPES.event, PAYLOAD_TYPES.batch, PAYLOAD_TYPES.inToto]
 

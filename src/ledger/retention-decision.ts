@@ -5,17 +5,21 @@ import { ENTRY_BYTES_MAX } from '../limits.ts'
 import type { Envelope } from './dsse.ts'
 import { PAYLOAD_TYPES } from './payload-types.ts'
 
-const TYPE = 'dev.quantum-audit-trail.decision.retention.'
+/** The type of each retention decision begins with this. */
+export const RETENTION_TYPES = 'dev.quantum-audit-trail.decision.retention.'
 
 /**
  * The least number of days of all its rules. Undefined if the entry is no such decision, or has no rules. A decision in the
  * format of a later release counts as 0 days.
  */
-export function leastRetentionDays({ payloadType, payload }: Envelope): number | undefined {
+export function leastRetentionDays({
+  payloadType,
+  payload,
+}: Pick<Envelope, 'payloadType' | 'payload'>): number | undefined {
   if (payloadType !== PAYLOAD_TYPES.decision) return undefined
   const { type, data } = object(parseJson(payload, ENTRY_BYTES_MAX), 'The decision')
-  if (!String(type).startsWith(TYPE)) return undefined
-  if (type !== `${TYPE}v1`) return 0
+  if (!String(type).startsWith(RETENTION_TYPES)) return undefined
+  if (type !== `${RETENTION_TYPES}v1`) return 0
   try {
     const rules = array(object(data, 'The decision').rules, 'The rules', 0, Number.MAX_SAFE_INTEGER)
     const days = rules.map((rule) => count(object(rule, 'A rule').days, '"days"'))

@@ -7,11 +7,15 @@
  * | version | what it adds |
  * |---|---|
  * | 1 | the rules of FORMATS.md |
+ * | 2 | epoch leaves |
  */
 import { RefusedError } from '../errors.ts'
 
 /** The newest version of the rules that this release knows. */
-export const RULES = 1
+export const RULES = 2
+
+/** The first version with epoch leaves. */
+export const EPOCH_RULES = 2
 
 /** Throws RefusedError `unknown-rules` if `rules` are newer than those that this release knows. */
 export function checkRules(rules: number, known: number): void {

@@ -91,7 +91,8 @@ describe('an entry whose block is applied while its signature is verified', () =
 
 describe('a change to rules that this release does not know', () => {
   it('is refused, in a sentence that says what to install', async () => {
-    const state = genesisState(await exampleGenesis())
+    const founded = genesisState(await exampleGenesis())
+    const state = { ...founded, membership: { ...founded.membership, rules: RULES } }
     const store = { state, tip: { height: 0 }, leaves: { recorded: async () => ({}) } }
     const { cosigners, adminQuorum, admins } = state.membership
     const change = {

@@ -47,6 +47,8 @@ const TIMEOUT_MS = 30_000
 const SIZE_BYTES = 8
 
 export class SimObserver implements Served {
+  /** The newest rules for blocks that its release knows. */
+  rules = 1
   readonly name: string
   ledger: LedgerNode | undefined
   life: Life | undefined
@@ -93,6 +95,7 @@ export class SimObserver implements Served {
       store,
       network: noPeers,
       sources: this.#sources,
+      rules: this.rules,
       clock: life,
       random: random.next,
       suites: { urgent: cast.suite, ordinary: cast.suite, past: cast.suite },

@@ -102,6 +102,7 @@ function clusterText(reply: Json): string {
     ['Serves', servesOf(reply)?.join(', ')],
     ['Store', storeText(cluster.store)],
     ['Protocol', cluster.rules === undefined ? undefined : `version ${count(cluster.rules, '"rules"')}`],
+    ['Epochs', epochsText(cluster.epochs)],
     ['Changes', count(cluster.sequence, '"sequence"')],
     ['Evidence', evidenceText(cluster.evidence)],
     ...[...notes, ...endingsOf(cluster.endings)].map((note) => ['Note', note] as const),
@@ -114,6 +115,14 @@ function clusterText(reply: Json): string {
     ...rest,
   ])
   return `${facts}\n\n${table(COLUMNS, rows)}`
+}
+
+/** Returns undefined under protocol version 1. */
+function epochsText(value: Json | undefined): string | undefined {
+  if (value === undefined) return undefined
+  const epochs = object(value, '"epochs"')
+  if (epochs.reach === undefined) return 'none closed yet'
+  return `${count(epochs.count, '"count"')} closed, up to ${shortText(epochs.reach, '"reach"')}`
 }
 
 /** Returns undefined for nodes of earlier versions. */

@@ -1,7 +1,9 @@
 /** Describes the ledger's own records: changes of membership, member records, seals and genesis. */
+
 import { formatInstant } from '../../../src/json.ts'
 import { decodeChange } from '../../../src/ledger/change.ts'
 import type { Envelope } from '../../../src/ledger/dsse.ts'
+import { decodeEpochPayload } from '../../../src/ledger/epoch-record.ts'
 import { readParameters } from '../../../src/ledger/genesis.ts'
 import { decodeMember } from '../../../src/ledger/member.ts'
 import { PAYLOAD_TYPES } from '../../../src/ledger/payload-types.ts'
@@ -36,6 +38,13 @@ export function recordText(envelope: Envelope): RecordText | undefined {
       const before = height === 0 ? counted(count, 'record') : counted(count, 'entry', 'entries')
       const by = height === 0 ? '' : `, by ${proposer} in term ${term}`
       return { line: `seal of block ${height}${by}: ${before} at ${formatInstant(time)}`, facts: [] }
+    }
+    case PAYLOAD_TYPES.epoch: {
+      const { number, first, end, after } = decodeEpochPayload(payload).record
+      return {
+        line: `record of epoch ${number}: leaves ${first} to ${end - 1}, up to ${formatInstant(after)}`,
+        facts: [],
+      }
     }
     case PAYLOAD_TYPES.genesis: {
       const { parameters, members } = readParameters(envelope)

@@ -2,10 +2,12 @@
  * Prunes this node in the background, once a day and after each decision. It takes at most half of a core. After a crash
  * it looks at some blocks again.
  */
+
 import { randomUUID } from 'node:crypto'
-import { errorMessage } from '../../../src/errors.ts'
+import { errorCode, errorMessage } from '../../../src/errors.ts'
 import { formatInstant, type JsonObject } from '../../../src/json.ts'
 import type { Kernel } from '../../kernel/kernel.ts'
+import type { PruneRules, Pruner } from '../../kernel/service.ts'
 import { sleep } from '../../platform/clock.ts'
 import { singleFlight } from '../../platform/single-flight.ts'
 import { Decisions } from './decisions.ts'
@@ -33,6 +35,8 @@ export class Pruning {
   #state: PruningState = NOTHING_PRUNED
   /** Why nothing is pruned. It is logged once. */
   #problem: string | undefined
+  /** Which epoch leaf the last round has waited for. The next look continues it. */
+  #awaited: string | undefined
 
   constructor(ports: PruningPorts) {
     this.#ports = ports
@@ -48,7 +52,7 @@ export class Pruning {
   }
 
   get problem(): string | undefined {
-    return this.#problem
+    return this.#problem ?? this.#awaited
   }
 
   /** The leaf from which on this node has all entries. */
@@ -93,6 +97,7 @@ export class Pruning {
   async prune(signal: AbortSignal): Promise<void> {
     const { clock, name, ledger, outbox } = this.#ports
     const retention = this.#retention
+    this.#awaited = undefined
     if (retention?.decision === undefined) return
     const about = JSON.stringify([retention.rules, retention.holds])
     const isSame = this.#state.retention === about
@@ -136,7 +141,7 @@ export class Pruning {
         const isStopped = signal.aborted || this.#retention !== retention
         const startedMs = clock.elapsed()
         const until = now - DAY_MS * days
-        const pruned = isStopped ? undefined : await pruner.prune(height, { until, isDue, decision })
+        const pruned = isStopped ? undefined : await this.#pruneBlock(height, { until, isDue, decision })
         if (pruned) {
           found = { entries: found.entries + pruned.entries, bytes: found.bytes + pruned.bytes }
         }
@@ -146,7 +151,17 @@ export class Pruning {
         await sleep(clock, clock.elapsed() - startedMs)
       }
     }
-    return true
+    return this.#awaited === undefined
+  }
+
+  async #pruneBlock(height: number, rules: PruneRules): ReturnType<Pruner['prune']> {
+    try {
+      return await this.#ports.pruner.prune(height, rules)
+    } catch (error) {
+      if (errorCode(error) !== 'not-final') throw error
+      this.#awaited = errorMessage(error)
+      return undefined
+    }
   }
 
   async #save(changes: Partial<PruningState>): Promise<void> {

@@ -82,7 +82,9 @@ export function retentionOf(decisions: readonly Decided[]): Retention {
   }
   return {
     rules: rules
-      ? rulesFromJson(fields(dataOf(rules, DECISION_TYPES.rules), 'The decision', ['rules']).rules)
+      ? rulesFromJson(
+          fields(dataOf(rules, DECISION_TYPES.rules), 'The decision', ['rules'], ['keepRows']).rules,
+        )
       : [],
     holds: [...holds].map(([name, hold]) => holdFromJson(name, dataOf(hold, DECISION_TYPES.hold))),
     ...(rules && { decision: rules.index }),

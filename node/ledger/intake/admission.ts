@@ -21,6 +21,7 @@ import { Arrivals } from '../../platform/arrivals.ts'
 import { FairQueue, type FairQueueLimits, type Source } from '../../platform/fair-queue.ts'
 import { RecentReads } from '../../platform/recent-reads.ts'
 import type { LedgerStore } from '../../store/ledger-store.ts'
+import { judgeEpochRequest } from './epoch-requests.ts'
 import { untimely } from './event-time.ts'
 import type { Pool } from './pool.ts'
 import {
@@ -115,7 +116,7 @@ export class Admission {
       this.#judgePromotion(entry) ??
       this.#judgeRules(entry) ??
       judgeCosigners(state.membership, entry) ??
-      (accepted ? undefined : this.#judgeTimes(entry))
+      (accepted ? undefined : (judgeEpochRequest(state.membership, entry) ?? this.#judgeTimes(entry)))
     if (untimely) return untimely
     const { height } = this.#store.tip
     const before = await this.#findEarlier(entry)

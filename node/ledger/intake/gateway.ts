@@ -11,6 +11,7 @@ import { formatInstant, isDeeper, type JsonObject } from '../../../src/json.ts'
 import { checkPermission } from '../../../src/ledger/chain.ts'
 import { type Entry, eventName, signEntry } from '../../../src/ledger/entry.ts'
 import { decodeExactEvents } from '../../../src/ledger/entry-events.ts'
+import { EPOCH_REQUEST_TYPE } from '../../../src/ledger/epoch.ts'
 import { type Claim, defaultContentType, readEvent, withoutUnset } from '../../../src/ledger/event.ts'
 import { checkFilledByClient, checkUnstamped, fillIn } from '../../../src/ledger/filled-in.ts'
 import { PAYLOAD_TYPES } from '../../../src/ledger/payload-types.ts'
@@ -18,6 +19,7 @@ import { JSON_DEPTH_MAX } from '../../../src/limits.ts'
 import { gatewayName } from '../../api/own-event.ts'
 import type { Principal } from '../../kernel/service.ts'
 import type { MemberHistory } from '../../store/member-history.ts'
+import { reservedForNodes } from './epoch-requests.ts'
 
 /** An event may share an entry with others: then its data is within the event, and that within a list. */
 const DATA_DEPTH_MAX = JSON_DEPTH_MAX - 2
@@ -62,6 +64,8 @@ export function stampEvent(
     throw new FormatError('json-too-deep', message)
   }
   checkPermission(principal, [claim], ledger)
+  // Admission would refuse the whole entry, with the events of other clients.
+  if (claim.type === EPOCH_REQUEST_TYPE) throw reservedForNodes()
   return { text: JSON.stringify(complete), claim }
 }
 

@@ -73,8 +73,9 @@ const compared = new WeakMap<Entry, ReadonlyMap<string, JsonObject>>()
  * The facts of that error name `recorded`, its leaf index if `index` is given, and the event.
  */
 export function compareEvents(entry: Entry, recorded: Entry, index?: number): Rejection {
-  // The name of a statement contains the hash of its payload.
-  if (entry.envelope.payloadType === PAYLOAD_TYPES.inToto) return { outcome: 'duplicate', id: recorded.id }
+  // The name of a statement contains the hash of its payload. An epoch has one leaf, whoever has signed it.
+  if (entry.envelope.payloadType === PAYLOAD_TYPES.inToto || entry.epoch)
+    return { outcome: 'duplicate', id: recorded.id }
   const facts = { id: recorded.id, ...(index === undefined ? {} : { index }) }
   const conflict = (message: string, more = {}): Rejection => ({
     outcome: 'conflict',

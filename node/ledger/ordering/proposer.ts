@@ -2,6 +2,7 @@
  * The leader's work: it makes blocks of the entries in the pool. While one block is being written, entries gather for
  * the next (group commit). So blocks are small when little happens, and large under load.
  */
+
 import type { Driver } from '../../../consensus/driver.ts'
 import { toHex } from '../../../src/bytes.ts'
 import { keyId } from '../../../src/crypto/keys.ts'
@@ -10,7 +11,8 @@ import { invariant } from '../../../src/errors.ts'
 import { sealBlock } from '../../../src/ledger/block.ts'
 import { type ChainState, nextPlace } from '../../../src/ledger/chain.ts'
 import { type Entry, uniqueHashes } from '../../../src/ledger/entry.ts'
-import { RULES } from '../../../src/ledger/rules.ts'
+import { utcDay } from '../../../src/ledger/epoch.ts'
+import { EPOCH_RULES, RULES } from '../../../src/ledger/rules.ts'
 import { ENTRY_BYTES_MAX } from '../../../src/limits.ts'
 import type { Clock } from '../../platform/clock.ts'
 import type { LedgerStore } from '../../store/ledger-store.ts'
@@ -115,7 +117,7 @@ export class Proposer {
       return false
     }
     const entries = opening || !before ? [] : await this.#choose(tail.hash, before)
-    if (!opening && entries.length === 0) return false
+    if (!opening && entries.length === 0 && !(before && endsDay(before, time))) return false
     const isCurrent = () => raft.tail.hash === tail.hash && raft.term === term
     if (!isCurrent()) return true
     const state = unapplied.stateAfter(tail.hash)
@@ -185,4 +187,9 @@ export class Proposer {
     if (rejection) reject(entry, rejection)
     return rejection === undefined && driver.raft.canChange
   }
+}
+
+/** An epoch ends only before another block, so a quiet ledger gets an empty one after midnight. */
+function endsDay({ membership, time }: ChainState, sealTime: number): boolean {
+  return membership.rules >= EPOCH_RULES && utcDay(sealTime) > utcDay(time)
 }

@@ -87,7 +87,7 @@ async function rangeOf(chain: AppliedChain, { order, after, ...query }: EntryQue
 }
 
 /** The first leaf of the first block sealed at or after `time`; the tree size if there is none. */
-async function firstLeafSince(chain: AppliedChain, time: number): Promise<number> {
+export async function firstLeafSince(chain: AppliedChain, time: number): Promise<number> {
   let low = 0
   let high = chain.tip.height + 1
   while (low < high) {

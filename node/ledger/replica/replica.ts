@@ -230,6 +230,12 @@ export class Replica {
     return this.#parts.clocks
   }
 
+  /** Whether this is a validator whose store is known to have all its signatures. */
+  get maySign(): boolean {
+    const { listening } = this.#parts.driver.raft
+    return this.standing === 'validator' && !this.#stopped && !this.recovering && !listening
+  }
+
   get term(): number {
     return this.#parts.driver.raft.term
   }

@@ -1,9 +1,11 @@
 /** A source that an observer reaches by JSON-RPC, as clients do. */
+
 import { fromBase64 } from '../../../src/bytes.ts'
 import { count, type Json, object, parseJson, text } from '../../../src/json.ts'
 import { SYNC_ANSWER_BYTES_MAX } from '../../../src/light/sync.ts'
 import { ENTRY_BYTES_MAX } from '../../../src/limits.ts'
 import { createClient } from '../../client/transport.ts'
+import type { CallSource } from '../../kernel/kernel.ts'
 import type { Source } from './source.ts'
 
 /** An answer has about a megabyte. */
@@ -13,7 +15,11 @@ const ANSWER_MS = 30_000
  * @param url of a node, or of a load balancer before several
  * @param observer the name by which this observer keeps its seat there
  */
-export function rpcSource(url: string, observer: string, token?: string): Source {
+export function rpcSource(
+  url: string,
+  observer: string,
+  token?: string,
+): Source & { readonly call: CallSource } {
   const client = createClient(url, {
     timeoutMs: ANSWER_MS,
     redirectsMax: 0,
@@ -23,6 +29,7 @@ export function rpcSource(url: string, observer: string, token?: string): Source
     object(await client.call<Json>(method, params), 'The response')
   return {
     name: url,
+    call: ask,
     wait: async (size, timeoutMs) => {
       const answer = await ask('checkpoint.wait', { size, timeoutMs, observer })
       const { aliveMs } = answer

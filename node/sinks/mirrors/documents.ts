@@ -57,7 +57,8 @@ export function documentsOf(leaves: readonly Leaf[], submitters: Submitters): Do
   for (const [i, { bytes, envelope }] of leaves.slice(0, -1).entries()) {
     const member = memberIn(envelope)
     const place = { index: seal.firstIndex + i, height: seal.height }
-    if (envelope.payloadType === PAYLOAD_TYPES.genesis) continue
+    if (envelope.payloadType === PAYLOAD_TYPES.genesis || envelope.payloadType === PAYLOAD_TYPES.epoch)
+      continue
     if (envelope.payloadType === PAYLOAD_TYPES.member || envelope.payloadType === PAYLOAD_TYPES.change) {
       found.members.push(memberDocument(place, envelope, member, seal))
       if (member) submitters.add(member)

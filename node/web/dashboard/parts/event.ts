@@ -47,6 +47,7 @@ const RECORDS: Readonly<Record<string, string>> = {
   [PAYLOAD_TYPES.genesis]: 'founding of the ledger',
   [PAYLOAD_TYPES.member]: 'founding member',
   [PAYLOAD_TYPES.change]: 'change of the members',
+  [PAYLOAD_TYPES.epoch]: 'record of an epoch',
   [PAYLOAD_TYPES.seal]: 'seal of a block',
 }
 

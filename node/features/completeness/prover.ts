@@ -1,0 +1,93 @@
+/** Answers questions about a period from the files of its epochs, one page at a time. */
+import { formatInstant, type JsonObject } from '../../../src/json.ts'
+import { type EpochRecord, epochRecordToJson } from '../../../src/ledger/epoch-record.ts'
+import type { RowSource } from '../../../src/ledger/epoch-rows.ts'
+import { type EpochProof, epochProofToJson, type Inquiry } from '../../../src/light/complete-file.ts'
+import { lookupsOf, type Question } from '../../../src/light/complete-question.ts'
+import { proveEpoch, verifyEpoch } from '../../../src/light/complete-rows.ts'
+import type { RecordedEpoch } from '../../kernel/epochs.ts'
+import type { OnRead } from '../../kernel/service.ts'
+import { nextTurn } from '../../platform/clock.ts'
+import type { Ports } from './ports.ts'
+import type { RowStore } from './row-store.ts'
+
+/** A page ends once it has reached one of these. Time matters while files are rebuilt. */
+const PAGE = { epochs: 512, bytes: 1_048_576, ms: 2_000 }
+/** What reading an epoch costs beyond its result, in bytes. */
+const EPOCH_COST = 16_384
+
+export interface Page {
+  readonly active: boolean
+  readonly earliest?: string
+  readonly reach?: string
+  readonly epochs: readonly JsonObject[]
+  readonly gone: readonly JsonObject[]
+  readonly leaf?: { readonly index: number; readonly id: string }
+  readonly next?: number
+}
+
+export class Prover {
+  readonly #ports: Ports
+  readonly #rows: RowStore
+
+  constructor(ports: Ports, rows: RowStore) {
+    this.#ports = ports
+    this.#rows = rows
+  }
+
+  /** @param next the number of the page's first epoch, unless it is the first page */
+  async page({ questions, from, to }: Inquiry, next: number | undefined, onRead: OnRead): Promise<Page> {
+    const { leaves } = this.#ports.epochs
+    const newest = await leaves.newest()
+    const before = (await leaves.start())?.before ?? null
+    const extent = {
+      active: leaves.isActive,
+      ...(before !== null && { earliest: formatInstant(before + 1) }),
+      ...(newest && { reach: formatInstant(newest.record.after) }),
+    }
+    const first = await leaves.find(({ after }) => after >= from)
+    if (!newest || !first) return { ...extent, epochs: [], gone: [] }
+    const last = (await leaves.find(({ after }) => after >= to)) ?? newest
+    const range = [Math.max(first.record.number, next ?? 0), last.record.number] as const
+    return { ...extent, ...(await this.#epochs(questions, ...range, onRead)) }
+  }
+
+  async #epochs(
+    questions: readonly Question[],
+    first: number,
+    last: number,
+    onRead: OnRead,
+  ): Promise<Pick<Page, 'epochs' | 'gone' | 'leaf' | 'next'>> {
+    const { clock, epochs: ledger } = this.#ports
+    const [epochs, gone] = [[] as JsonObject[], [] as JsonObject[]]
+    const endMs = clock.elapsed() + PAGE.ms
+    let leaf: RecordedEpoch | undefined
+    let [number, bytes] = [first, 0]
+    while (number <= last) {
+      const recorded = (await ledger.leaves.recorded(number++))!
+      const { record } = recorded
+      const proof = await this.#rows.use(record, (rows) => verifiedProof(record, rows, questions))
+      onRead(EPOCH_COST)
+      if (proof) {
+        epochs.push(epochProofToJson(proof))
+        bytes += JSON.stringify(epochs.at(-1)).length
+        leaf = recorded
+      } else gone.push(epochRecordToJson(record))
+      if (number - first >= PAGE.epochs || bytes >= PAGE.bytes || clock.elapsed() >= endMs) break
+      await nextTurn(clock)
+    }
+    return {
+      epochs,
+      gone,
+      ...(leaf && { leaf: { index: leaf.index, id: leaf.id } }),
+      ...(number <= last && { next: number }),
+    }
+  }
+}
+
+/** No proof leaves the node that its own verifier refuses. */
+function verifiedProof(record: EpochRecord, rows: RowSource, questions: readonly Question[]): EpochProof {
+  const proof = proveEpoch(record, rows, questions)
+  verifyEpoch(proof, questions.flatMap(lookupsOf))
+  return proof
+}
