@@ -1,0 +1,109 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"quantum-audit-trail.example/qat/verify"
+)
+
+// options reads the files that the user trusts.
+func (a *arguments) options() (options verify.Options, err error) {
+	options.Inquiry = a.inquiry
+	if a.policy != "" {
+		options.Policy, err = verify.ReadPolicy(a.policy)
+	} else if a.checkpoint != "" {
+		options.Checkpoint, err = verify.ReadCheckpoint(a.checkpoint)
+	}
+	if a.keys != "" && err == nil {
+		options.Keys, err = verify.ReadKeys(a.keys)
+	}
+	return options, err
+}
+
+func (a *arguments) verify(path string, stdin io.Reader, options verify.Options) (*verify.Result, error) {
+	proof, err := open(path, stdin)
+	if err != nil {
+		return nil, err
+	}
+	trusted := cmp.Or(a.policy, a.checkpoint)
+	if trusted == "" {
+		options.Policy, err = proof.BundledPolicy()
+		if errors.Is(err, os.ErrNotExist) && !a.trustBundled {
+			return nil, untrusted("no trust policy was given")
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	// A proof that contradicts its own policy is false, so it is verified even if that policy is not trusted.
+	result, err := proof.Verify(options)
+	switch {
+	case err != nil:
+		return nil, err
+	case trusted == "" && !a.trustBundled:
+		return nil, untrusted("the proof is consistent, but its policy is not trusted")
+	case trusted != "" && cameWith(path, trusted):
+		return nil, untrusted(trusted + " is not trusted, because it is in the directory of the proof")
+	case a.event != "":
+		return result, keepEvent(result, a.event)
+	}
+	return result, nil
+}
+
+func open(path string, stdin io.Reader) (*verify.Proof, error) {
+	if path == "-" {
+		return verify.Read("standard input", stdin)
+	}
+	return verify.Open(path)
+}
+
+func untrusted(why string) error {
+	return failure{exit: exitUndecided, code: "no-trusted-policy", message: "nothing is verified: " + why +
+		". Anybody can create such a proof. Get the ledger's trust policy from somebody you trust, and give it with --policy"}
+}
+
+// cameWith reports whether a file is in the directory of a proof, or is a link to the policy there.
+func cameWith(proof, file string) bool {
+	same := func(a, b string) bool {
+		first, firstErr := os.Stat(a)
+		second, secondErr := os.Stat(b)
+		return firstErr == nil && secondErr == nil && os.SameFile(first, second)
+	}
+	if same(file, filepath.Join(proof, "policy")) {
+		return true
+	}
+	path, _ := filepath.Abs(file)
+	target, _ := filepath.EvalSymlinks(path)
+	for _, dir := range []string{path, target} {
+		for dir != filepath.Dir(dir) {
+			if dir = filepath.Dir(dir); same(dir, proof) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// keepEvent drops the entries without the event.
+func keepEvent(result *verify.Result, id string) error {
+	result.Entries = slices.DeleteFunc(result.Entries, func(entry verify.Entry) bool {
+		return !slices.ContainsFunc(entry.Events, func(event verify.Event) bool { return event.ID == id })
+	})
+	if len(result.Entries) == 0 {
+		return failure{exit: exitInvalid, code: "not-found", message: fmt.Sprintf("the proof is valid, but has no event with the id %q", id)}
+	}
+	return nil
+}
+
+// shownEvents returns the events of an entry that --event selects.
+func (a *arguments) shownEvents(entry verify.Entry) []verify.Event {
+	return slices.DeleteFunc(append([]verify.Event{}, entry.Events...), func(event verify.Event) bool {
+		return a.event != "" && event.ID != a.event
+	})
+}

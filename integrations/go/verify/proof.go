@@ -1,0 +1,174 @@
+package verify
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+)
+
+// The files of a proof (section 9).
+const (
+	entryFile    = "entry.dsse.json"
+	proofFile    = "entry.tlog-proof"
+	recordsFile  = "entry.records.json"
+	setFile      = "proofs.json"
+	policyFile   = "policy"
+	updatesFile  = "policy-updates"
+	anchorsFile  = "anchors.json"
+	completeFile = "complete.json"
+)
+
+const (
+	maxUpdatesFiles = 16
+	// MaxFileBytes is the limit on the size of a ZIP archive or an HTML page.
+	MaxFileBytes = 134_217_728
+)
+
+// Proof is what "qat prove" wrote: a directory, a ZIP archive or an HTML page. Nothing in it is trusted before
+// [Proof.Verify] has succeeded.
+type Proof struct {
+	name  string
+	files source
+}
+
+// source returns a file of a proof. The error for a missing file is [fs.ErrNotExist].
+type source func(name string, limit int) ([]byte, error)
+
+// Open opens the proof at path. The files of a directory are read when the proof is verified.
+func Open(path string) (*Proof, error) {
+	if info, err := os.Stat(path); err == nil && info.IsDir() {
+		return &Proof{path, directory(path)}, nil
+	}
+	data, err := readFile(path, MaxFileBytes)
+	if err != nil {
+		return nil, malformed(path, err)
+	}
+	return unpack(path, data)
+}
+
+// Read reads a ZIP archive or an HTML page. The name is used in error messages.
+func Read(name string, r io.Reader) (*Proof, error) {
+	data, err := readLimited(r, MaxFileBytes)
+	if err != nil {
+		return nil, malformed(name, err)
+	}
+	return unpack(name, data)
+}
+
+func unpack(name string, data []byte) (*Proof, error) {
+	open := openPage
+	if bytes.HasPrefix(data, []byte("PK")) {
+		open = openZIP
+	}
+	files, err := open(data)
+	if err != nil {
+		return nil, malformed(name, err)
+	}
+	return &Proof{name, files}, nil
+}
+
+func directory(dir string) source {
+	return func(name string, limit int) ([]byte, error) {
+		path := filepath.Join(dir, name)
+		// Opening a named pipe would block.
+		if info, err := os.Stat(path); err == nil && !info.Mode().IsRegular() {
+			return nil, errors.New("it is not a regular file")
+		}
+		return readFile(path, limit)
+	}
+}
+
+func inMemory(files map[string][]byte) source {
+	return func(name string, limit int) ([]byte, error) {
+		data, found := files[name]
+		if !found {
+			return nil, fs.ErrNotExist
+		}
+		if len(data) > limit {
+			return nil, tooLarge(limit)
+		}
+		return data, nil
+	}
+}
+
+// parseFile reads and parses one file of the proof. The error for a missing file matches [fs.ErrNotExist].
+func parseFile[T any](p *Proof, name string, limit int, parse func([]byte) (T, error)) (value T, err error) {
+	data, err := p.files(name, limit)
+	if err == nil {
+		value, err = parse(data)
+	}
+	return value, malformed(filepath.Join(p.name, name), err)
+}
+
+// parseOptional is like parseFile, but returns the zero value for a missing file.
+func parseOptional[T any](p *Proof, name string, limit int, parse func([]byte) (T, error)) (T, error) {
+	value, err := parseFile(p, name, limit, parse)
+	if errors.Is(err, fs.ErrNotExist) {
+		err = nil
+	}
+	return value, err
+}
+
+func (p *Proof) has(name string) bool {
+	_, err := p.files(name, 0)
+	return !errors.Is(err, fs.ErrNotExist)
+}
+
+// BundledPolicy returns the policy that came with the proof. Only the sender vouches for it: anybody can create a
+// ledger of any name, and a proof that is consistent with its policy.
+func (p *Proof) BundledPolicy() (*Policy, error) {
+	return parseFile(p, policyFile, maxPolicyBytes, parsePolicy)
+}
+
+func (p *Proof) readEvidence() (evidence, error) {
+	switch isSet, isBundle := p.has(setFile), p.has(entryFile) || p.has(proofFile); {
+	case isSet && isBundle:
+		return nil, malformed(p.name, fmt.Errorf("it contains both %s and the files of a single entry", setFile))
+	case isSet:
+		return parseFile(p, setFile, maxSetBytes, parseSet)
+	case isBundle:
+		return p.readBundle()
+	}
+	return nil, malformed(p.name, fmt.Errorf("it contains neither %s nor %s", entryFile, setFile))
+}
+
+func (p *Proof) readBundle() (b *bundle, err error) {
+	b = &bundle{}
+	if b.entry, err = parseFile(p, entryFile, maxLeafBytes, parseLeaf); err != nil {
+		return nil, err
+	}
+	if b.proof, err = parseFile(p, proofFile, maxProofBytes, parseInclusionProof); err != nil {
+		return nil, err
+	}
+	b.records, err = parseOptional(p, recordsFile, maxRecordsBytes, parseRecords)
+	return b, err
+}
+
+func updatesFileName(number int) string {
+	if number == 1 {
+		return updatesFile
+	}
+	return fmt.Sprintf("%s.%d", updatesFile, number)
+}
+
+func (p *Proof) readUpdates() (all []update, err error) {
+	for number := 1; number <= maxUpdatesFiles; number++ {
+		name := updatesFileName(number)
+		if !p.has(name) {
+			continue
+		}
+		if number > 1 && !p.has(updatesFileName(number-1)) {
+			return nil, malformed(p.name, fmt.Errorf("it has %s, but lacks %s", name, updatesFileName(number-1)))
+		}
+		updates, err := parseFile(p, name, maxUpdatesBytes, parseUpdates)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, updates...)
+	}
+	return all, nil
+}
