@@ -208,9 +208,8 @@ async function startOnce(
     const kv = await openStoreFolder(join(dir, FILES.store), { wasOpen: true })
     closers.push(() => kv.close())
     const store = await LedgerStore.open(kv, genesis)
-    const statements = await store.leaves.addStatements()
+    const { statements, values } = await store.completeIndexes()
     if (statements > 0) logger.info({ statements }, 'in-toto statements were added to the index of events')
-    const values = await store.values.addMissing()
     if (values > 0)
       logger.info({ values }, 'sources and types were listed, so that searches can complete them')
     const { keys, keyRing, record, isLinkNew } = await openIdentity({

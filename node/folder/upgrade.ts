@@ -10,6 +10,7 @@ import { errorCode } from '../../src/errors.ts'
 import { isObject } from '../../src/json.ts'
 import { syncFolder } from '../platform/durable-file.ts'
 import { isWithoutRole, tokensFromJson } from '../rpc/tokens.ts'
+import type { OnProgress } from '../store/backup.ts'
 import { checkedKv } from '../store/checked-kv.ts'
 import { DISK_RESERVE_BYTES } from '../store/disk-space.ts'
 import { META, STORE_VERSION_OF_PLAIN_RAFT } from '../store/keys.ts'
@@ -17,6 +18,7 @@ import type { Kv } from '../store/kv.ts'
 import { LedgerStore } from '../store/ledger-store.ts'
 import { openLevel } from '../store/level.ts'
 import { hasStore } from '../store/level-files.ts'
+import { migrateStore } from '../store/migrate.ts'
 import { openStoreFolder } from '../store/open-store.ts'
 import { checkVersion, layoutOf, refuseUnknown } from '../store/records.ts'
 import { siftValue } from '../store/sift.ts'
@@ -41,11 +43,11 @@ const SET_ASIDE = `${EARLIER_CONFIG}.old`
 export const STEP_TEXTS = {
   settings: `The settings are in ${FILES.config}.`,
   'open-reads': `Everybody who can connect may still read the ledger. To require tokens, remove "openReads" from ${FILES.config}.`,
-  store:
-    'The store has the current layout. Nodes of the first release cannot connect any more: upgrade them all.',
+  store: 'The store is upgraded. Nodes of the first release cannot connect any more: upgrade them all.',
   tokens: 'Tokens without a role are submitters, with the same sources and types.',
   'set-aside': `${EARLIER_CONFIG} is not read any more, and is kept as ${SET_ASIDE}.`,
-  indexes: 'The indexes have the records that earlier releases did not write.',
+  indexes:
+    'The indexes are complete, and in files of their own (layout 6). Earlier releases cannot open the store any more.',
 } as const
 
 export type UpgradeStep = keyof typeof STEP_TEXTS
@@ -100,18 +102,19 @@ export async function upgradeBesideStore(dir: string): Promise<Upgraded> {
   }
 }
 
-/** Completes the indexes of an upgraded store, as the node does when it starts. Returns whether a record was missing. */
-export async function upgradeIndexes(dir: string): Promise<boolean> {
+/**
+ * Completes the indexes of an upgraded store, and moves them to files of their own. A node that starts only completes them,
+ * so that it can still be rolled back. Returns whether there was anything to do.
+ */
+export async function upgradeIndexes(dir: string, onProgress?: OnProgress): Promise<boolean> {
   const folder = join(dir, FILES.store)
   if (!(await hasStore(folder))) return false
   const { genesis } = await readNodeFolder(dir)
   const kv = await openStoreFolder(folder, { create: false })
-  try {
-    const { leaves, values } = await LedgerStore.open(kv, genesis)
-    return (await leaves.addStatements()) + (await values.addMissing()) > 0
-  } finally {
-    await kv.close()
-  }
+  const { statements, values } = await LedgerStore.open(kv, genesis)
+    .then((store) => store.completeIndexes())
+    .finally(() => kv.close())
+  return (await migrateStore(folder, onProgress)) || statements + values > 0
 }
 
 interface OldStore {

@@ -16,6 +16,7 @@ import {
   INDEXED,
   type IndexedAttribute,
   indexKey,
+  isLookupKey,
   LISTED,
   leafKey,
   valueKey,
@@ -37,12 +38,23 @@ export function factsOf(block: Block, root: Uint8Array): BlockFacts {
 }
 
 /** All records of a block except the tiles: facts, first index, leaf hashes, events, changes, attributes, values. */
-export function derivedWrites({ block, entries }: AppliedBlock, facts: BlockFacts): KvWrite[] {
+export function derivedWrites(applied: AppliedBlock, facts: BlockFacts): KvWrite[] {
   const { height, firstIndex } = facts
-  const writes: KvWrite[] = [
+  return [
     { key: factsKey(height), value: encodeFacts(facts) },
     { key: firstIndexKey(firstIndex), value: u64(height) },
+    ...leafWrites(applied),
   ]
+}
+
+/** The records of a block in the large indexes. */
+export function lookupWrites(applied: AppliedBlock): KvWrite[] {
+  return leafWrites(applied).filter(({ key }) => isLookupKey(key))
+}
+
+function leafWrites({ block, entries }: AppliedBlock): KvWrite[] {
+  const { firstIndex } = block.seal
+  const writes: KvWrite[] = []
   for (const [i, hash] of block.leafHashes.entries()) {
     writes.push({ key: leafKey(hash), value: u64(firstIndex + i) })
   }

@@ -23,6 +23,10 @@ export const MEANINGS = {
     means: 'The node does not start. The other findings, if any, show which records cannot be read.',
     mend: '--repair rebuilds the store from its intact records. Add --rpc URL if blocks are affected.',
   },
+  index: {
+    means: 'Searches and the detection of duplicates wait for this file. The ledger itself is intact.',
+    mend: 'Start the node, which rebuilds the file from the blocks. --repair does that, too.',
+  },
   genesis: {
     means: 'Nothing in the ledger can be verified without its first block.',
     mend: 'Copy genesis.block from another node of this ledger, then run fsck again.',

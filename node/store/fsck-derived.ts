@@ -8,7 +8,7 @@ import { TILE_WIDTH } from '../../src/merkle/tiles.ts'
 import { type BlockFacts, encodeFacts } from './block-facts.ts'
 import { type Inspected, leafHashesIn, recordsIn } from './block-inspector.ts'
 import type { Findings } from './finding.ts'
-import { factsKey } from './keys.ts'
+import { factsKey, isLookupKey, LOOKUPS } from './keys.ts'
 import type { Kv, KvWrite } from './kv.ts'
 import { type Sifted, siftMany } from './sift.ts'
 import { TreeStore } from './tree-store.ts'
@@ -39,6 +39,8 @@ export class DerivedCheck {
   readonly #later = new Set<string>()
   /** Number of records in the store, by first byte; undefined if LevelDB cannot read them all. */
   readonly #found: Promise<ReadonlyMap<string, number | undefined>>
+  /** False if a file of the large indexes has been reported. Their records are not checked then. */
+  readonly #hasIndex: boolean
   #unread = false
   /** Number of blocks with a source or type that the list lacks, or knows only from before. */
   #unlisted = 0
@@ -47,6 +49,7 @@ export class DerivedCheck {
     this.#raw = raw
     this.#findings = findings
     this.#tree = tree
+    this.#hasIndex = findings.count('index') === 0
     // Runs while other threads inspect the blocks, because this thread has little else to do.
     this.#found = countRecords(raw)
   }
@@ -60,7 +63,8 @@ export class DerivedCheck {
     const { place, firstIndex, statements } = inspected
     const facts = { ...place, firstIndex, root: await this.#grow(leafHashesIn(inspected)) }
     const own = { key: factsKey(facts.height), value: encodeFacts(facts) }
-    await this.#compare([own, ...recordsIn(inspected)], `block ${facts.height}`, statements)
+    const records = [...recordsIn(inspected)].filter(({ key }) => this.#hasIndex || !isLookupKey(key))
+    await this.#compare([own, ...records], `block ${facts.height}`, statements)
     return facts
   }
 
@@ -88,6 +92,7 @@ export class DerivedCheck {
     for (const [byte, name] of Object.entries(NAMES)) {
       // The number of records of an unread block is not known.
       if (this.#unread && byte !== 'T') continue
+      if (!this.#hasIndex && LOOKUPS.some(({ from }) => from[0] === byte.charCodeAt(0))) continue
       const found = counts.get(byte)
       if (found === undefined) {
         this.#findings.add('derived', name, 'cannot be read to its end')

@@ -19,13 +19,18 @@
  * | P | leaf hash (32) | bytes of an entry that was acknowledged as pending and is in no applied block yet |
  * | F | feature, a slash, and the name of its follower, UTF-8 | the follower's cursor u64, the index of the next leaf: kernel/followers.ts. `store/scrub` is the height that a long scrub has reached |
  * | O | SHA-256 of JSON [source, id] (32) | a CloudEvent of the node itself that is not in the log yet, JSON: kernel/outbox.ts |
+ * | X | sequence u64 | changes to index records that the index files do not have yet: index-amendments.ts |
+ *
+ * From layout 6 on, the large indexes (L, E, S, Y and J) are not in LevelDB, but in files of their own: indexed-kv.ts.
  */
 import { concat, u64, utf8 } from '../../src/bytes.ts'
 import { sha256 } from '../../src/crypto/hash.ts'
 
 /** The layout of new stores. */
-export const STORE_VERSION = 5
-/** The layout before. It has all blocks in LevelDB, and is the same otherwise. A node reads it, and keeps to it. */
+export const STORE_VERSION = 6
+/** The layout before. It has the large indexes in LevelDB. A node reads it, and keeps to it until migrate.ts has run. */
+export const STORE_VERSION_WITHOUT_INDEX_FILES = 5
+/** Like layout 5, but with all blocks in LevelDB. */
 export const STORE_VERSION_WITHOUT_FILES = 4
 /** The layout of the first release, which ordered by plain Raft. It has other promises: upgrade.ts. */
 export const STORE_VERSION_OF_PLAIN_RAFT = 3
@@ -110,6 +115,34 @@ export const valuesFrom = (attribute: ListedAttribute, start: string) => {
   const from = valueKey(attribute, start)
   return { from, to: concat(from, Uint8Array.of(255)) }
 }
+
+/** The directory of the index files, inside a store. */
+export const INDEX_FOLDER = 'index'
+
+/** The large indexes: the length of their keys, by first byte. */
+const LOOKUP_KEY_BYTES = new Map(
+  Object.entries({ E: 33, J: 25, L: 33, S: 25, Y: 25 }).map(([letter, bytes]) => [
+    letter.charCodeAt(0),
+    bytes,
+  ]),
+)
+/** The range of each large index. */
+export const LOOKUPS = [...LOOKUP_KEY_BYTES.keys()].map((byte) => ({
+  from: Uint8Array.of(byte),
+  to: Uint8Array.of(byte + 1),
+}))
+
+export function isLookupKey(bytes: Uint8Array): boolean {
+  return LOOKUP_KEY_BYTES.get(bytes[0]!) === bytes.length
+}
+
+/** Whether a range lies within one of the large indexes. */
+export function isLookupRange({ from, to }: { readonly from: Uint8Array; readonly to: Uint8Array }): boolean {
+  return LOOKUP_KEY_BYTES.has(from[0]!) && (to[0] === from[0] || (to.length === 1 && to[0] === from[0]! + 1))
+}
+
+export const amendmentKey = (sequence: number) => key('X', u64(sequence))
+export const AMENDMENTS = { from: utf8('X'), to: utf8('Y') }
 
 /** All changes of membership. */
 export const CHANGES = { from: changeKey(0), to: utf8('B') }

@@ -7,7 +7,7 @@ import type { AppliedChain } from './applied-chain.ts'
 import { changeKey, eventKey, type IndexedAttribute, LISTED, leafKey } from './keys.ts'
 import type { Kv, KvWrite } from './kv.ts'
 import { type SearchStep, searchLeaves } from './leaf-search.ts'
-import { unlessCorrupt } from './scrub-pass.ts'
+import { unlessCorrupt } from './paced-reads.ts'
 import type { ValueList } from './value-list.ts'
 
 export class LeafIndex {

@@ -21,9 +21,11 @@ import { Certificates } from './certificates.ts'
 import { checkedKv } from './checked-kv.ts'
 import type { AppliedBlock } from './derived.ts'
 import { DISK_RESERVE_BYTES } from './disk-space.ts'
+import type { StoreKv } from './indexed-kv.ts'
 import { META } from './keys.ts'
 import type { Kv } from './kv.ts'
 import { LeafIndex } from './leaf-index.ts'
+import type { LiveIndex } from './live-index.ts'
 import type { MemberHistory } from './member-history.ts'
 import { PendingStore } from './pending-store.ts'
 import { Promises } from './promises.ts'
@@ -56,12 +58,15 @@ export class LedgerStore {
   readonly pending: PendingStore
   readonly pruning: Pruning
   readonly scrubbing: Scrubbing
+  /** Undefined if the large indexes are not in files of their own. */
+  readonly indexes: LiveIndex | undefined
   /** Is told of each read that meets corruption. */
   onCorruptRead: (read: CorruptRead) => void = () => {}
   readonly #kv: Kv
   readonly #reserveBytes: number
 
-  private constructor(checked: Kv, genesis: Genesis, reserveBytes: number) {
+  private constructor(checked: Kv, genesis: Genesis, reserveBytes: number, indexes: LiveIndex | undefined) {
+    this.indexes = indexes
     const kv = watchedKv(checked, (read) => this.onCorruptRead(read))
     this.#kv = kv
     this.#reserveBytes = reserveBytes
@@ -82,7 +87,7 @@ export class LedgerStore {
    * @param founding genesis, or the bytes of its block
    */
   static async open(
-    raw: Kv,
+    raw: StoreKv,
     founding: Genesis | Uint8Array,
     options: StoreOptions = {},
   ): Promise<LedgerStore> {
@@ -90,7 +95,7 @@ export class LedgerStore {
     const genesis = founding instanceof Uint8Array ? readGenesis(founding) : founding
     await records.checkLayout(raw)
     const kv = checkedKv(raw)
-    const store = new LedgerStore(kv, genesis, reserveBytes)
+    const store = new LedgerStore(kv, genesis, reserveBytes, raw.index)
     const version = await kv.get(META.version)
     if (version !== undefined) {
       records.checkVersion(version, genesis.block.id)
@@ -116,6 +121,13 @@ export class LedgerStore {
   async reopen(): Promise<void> {
     await this.#kv.reopen()
     await this.chain.reload()
+  }
+
+  /** Adds the index records that earlier releases did not write. Returns their numbers. */
+  async completeIndexes(): Promise<{ statements: number; values: number }> {
+    // Index files are derived by this release, and reading them may have to wait for a rebuild.
+    const statements = this.indexes ? 0 : await this.leaves.addStatements()
+    return { statements, values: await this.values.addMissing() }
   }
 
   /** Whether the node should stop writing before the disk is full. */

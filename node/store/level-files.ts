@@ -2,7 +2,7 @@
  * Verifies the files of a LevelDB directory before LevelDB opens it. LevelDB skips corrupt records of its log silently,
  * accepts a truncated log, and verifies no table. A node that had voted or cosigned in a lost record would do it again.
  *
- * Every byte of the manifest, the logs and the tables is checked against LevelDB's own checksums. They cannot show that
+ * The manifest, the logs and the tables are checked against LevelDB's own checksums. They cannot show that
  * the end of a log is gone, so closing a store also writes a list of its files with their sizes (STOPPED).
  *
  * The list leaves out the files of blocks. LevelDB has a pointer to each, so the loss of one cannot pass for "no block".
@@ -13,6 +13,8 @@ import { utf8 } from '../../src/bytes.ts'
 import { replaceFile, syncFolder } from '../platform/durable-file.ts'
 import { systemCode } from '../platform/system-code.ts'
 import { BLOCKS_FOLDER } from './block-files.ts'
+import { INDEX_FOLDER } from './keys.ts'
+import { compactionInputs, SHALLOW_LEVEL } from './leveldb/compaction-inputs.ts'
 import { CorruptFile } from './leveldb/corrupt-file.ts'
 import { readManifest } from './leveldb/manifest.ts'
 import { Table } from './leveldb/table.ts'
@@ -22,12 +24,19 @@ export interface FileProblem {
   /**
    * - `files`: writes may be lost without a trace.
    * - `table`: a part of a table is corrupt, and each read that depends on it fails.
+   * - `index`: a file of the index is corrupt or missing. A node rebuilds it.
    * - `note`: a crash explains the problem.
    */
-  readonly kind: 'files' | 'table' | 'note'
+  readonly kind: 'files' | 'table' | 'index' | 'note'
   readonly file: string
   readonly what: string
 }
+
+/**
+ * The tables to verify. `exposed` are the shallow ones and those that LevelDB may compact when it opens the store, so the
+ * time does not grow with the store. Others are verified when they are read, compacted or scrubbed.
+ */
+export type TableChoice = 'all' | 'exposed' | 'none'
 
 const STOPPED = 'STOPPED'
 const DAMAGED = 'DAMAGED'
@@ -39,17 +48,19 @@ export async function hasStore(folder: string): Promise<boolean> {
   return names.some((name) => OWN.test(name) || name === BLOCKS_FOLDER)
 }
 
-/** All files of the store in `folder`, and its directory of blocks; CURRENT first. */
+/** All files of the store in `folder`, and its directories; CURRENT first. */
 export async function storeFiles(folder: string): Promise<string[]> {
   const names = await readdir(folder)
-  const found = names.filter((name) => OWN.test(name) || [STOPPED, DAMAGED, BLOCKS_FOLDER].includes(name))
+  const found = names.filter(
+    (name) => OWN.test(name) || [STOPPED, DAMAGED, BLOCKS_FOLDER, INDEX_FOLDER].includes(name),
+  )
   return ['CURRENT', ...found.filter((name) => name !== 'CURRENT').sort()].filter((name) =>
     found.includes(name),
   )
 }
 
 /** The problems with the files of a closed store, one for each file at most. Throws the errors of the system. */
-export async function inspectFiles(folder: string, skipsTables = false): Promise<FileProblem[]> {
+export async function inspectFiles(folder: string, tables: TableChoice = 'all'): Promise<FileProblem[]> {
   const problems: FileProblem[] = []
   const add = (kind: FileProblem['kind'], { file, what }: Omit<FileProblem, 'kind'>) => {
     if (!problems.some((known) => known.file === file)) problems.push({ kind, file, what })
@@ -68,14 +79,30 @@ export async function inspectFiles(folder: string, skipsTables = false): Promise
   const list = await readIfThere(folder, STOPPED)
   for (const problem of list ? compare(String(list), await listing(folder)) : []) add('files', problem)
   const manifest = await attempt('files', () => readManifest(folder))
-  for (const file of await logsOf(folder, manifest)) {
+  const logs = await logsOf(folder, manifest)
+  for (const file of logs) {
     const isTorn = await attempt('files', () => verifyLog(folder, file))
     if (isTorn) add(list ? 'files' : 'note', { file, what: 'ends in the middle of a record' })
   }
-  if (skipsTables) return problems
-  for (const info of manifest?.tables ?? []) {
+  if (!manifest || tables === 'none') return problems
+  // LevelDB makes a table of each log, and a further one if a log exceeds its buffer.
+  const sizes = await Promise.all(
+    logs.map((file) =>
+      stat(join(folder, file)).then(
+        ({ size }) => size,
+        () => 0,
+      ),
+    ),
+  )
+  const flush = { bytes: sizes.reduce((sum, size) => sum + size, 0), tables: logs.length + 1 }
+  const inputs = compactionInputs(manifest, flush)
+  for (const info of manifest.tables) {
     const table = new Table(folder, info)
-    await attempt(table.isOpen ? 'table' : 'files', () => verifyTables([table]).finally(() => table.close()))
+    if (tables === 'all' || info.level <= SHALLOW_LEVEL || inputs.has(info) || !table.isOpen) {
+      await attempt(table.isOpen ? 'table' : 'files', () =>
+        verifyTables([table]).finally(() => table.close()),
+      )
+    } else table.close()
   }
   return problems
 }

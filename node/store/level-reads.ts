@@ -2,13 +2,13 @@
 import type { Kv } from './kv.ts'
 import { type Binary, fromBinary, type Span, toBinary } from './leveldb/coding.ts'
 import type { CorruptFile } from './leveldb/corrupt-file.ts'
-import type { Layers } from './leveldb/layers.ts'
+import type { RecordReader } from './leveldb/layers.ts'
 import { quickReads } from './quick-reads.ts'
 
 export type Reads = Pick<Kv, 'get' | 'getMany' | 'findFirst' | 'hasMany' | 'range'>
 
 /** Calls `read` with the present layers. They may be replaced as soon as it returns. */
-export type WithLayers = <T>(read: (layers: Layers) => T) => T
+export type WithLayers = <T>(read: (layers: RecordReader) => T) => T | Promise<T>
 
 /** Keys that are looked up without letting other work in. */
 const KEYS_AT_ONCE = 512
@@ -17,7 +17,8 @@ const FIRST_PAGE = 32
 
 /** @param salvages whether a range continues behind a corrupt part, and throws only at its end */
 export function readsOf(withLayers: WithLayers, salvages = false): Reads {
-  const read = async <T>(step: (layers: Layers) => T) => quickReads.read(() => withLayers(step))
+  const read = async <T>(step: (layers: RecordReader) => T): Promise<T> =>
+    quickReads.read(() => withLayers(step))
   const values = async (keys: readonly Uint8Array[]) => {
     const found: (Binary | undefined)[] = []
     while (found.length < keys.length) {

@@ -8,6 +8,7 @@ import { freeBytes } from './disk-space.ts'
 import type { Kv } from './kv.ts'
 import { readsOf } from './level-reads.ts'
 import type { Row } from './leveldb/coding.ts'
+import { LAST_KEY } from './leveldb/compaction-inputs.ts'
 import { CorruptFile } from './leveldb/corrupt-file.ts'
 import { Layers } from './leveldb/layers.ts'
 import { readLog, rowsOfBatch } from './leveldb/log.ts'
@@ -15,9 +16,6 @@ import { fileName, type Manifest, numbersOf, readManifest, type TableInfo } from
 import { RecentWrites } from './leveldb/recent-writes.ts'
 import { Table } from './leveldb/table.ts'
 import { damaged } from './store-error.ts'
-
-/** Above all keys of all stores. */
-const LAST_KEY = '\xff'.repeat(256)
 
 /** A read fails if a corrupt part of a table may have its record. Corrupt records of a log are left out. */
 export function salvage(directory: string): Kv {

@@ -17,10 +17,12 @@ import {
   inspectFiles,
   noteDamaged,
   noteStopped,
+  type TableChoice,
 } from './level-files.ts'
 import { readsOf } from './level-reads.ts'
 import { salvage } from './level-salvage.ts'
 import { toBinary } from './leveldb/coding.ts'
+import { TABLE_BYTES_MAX } from './leveldb/compaction-inputs.ts'
 import { CorruptFile } from './leveldb/corrupt-file.ts'
 import { LiveLayers } from './leveldb/live-layers.ts'
 import { WriteOrder } from './leveldb/write-order.ts'
@@ -60,7 +62,7 @@ export async function openLevel(folder: string, options: LevelOptions = {}): Pro
   if (!found && !create) throw new StoreError('store-missing', `There is no store in ${folder}.`)
   try {
     if (found) {
-      const problems = await inspectLevel(folder, wasOpen)
+      const problems = await inspectLevel(folder, onProblems ? 'all' : wasOpen ? 'none' : 'exposed')
       onProblems?.(problems)
       if (onProblems && problems.some(({ kind }) => kind !== 'note')) return salvage(folder)
       refuseCorrupt(folder, problems)
@@ -73,13 +75,13 @@ export async function openLevel(folder: string, options: LevelOptions = {}): Pro
 }
 
 /** The problems with the files of the store in `folder`. Throws StoreError, such as `store-locked`. */
-export async function inspectLevel(folder: string, skipsTables = false): Promise<FileProblem[]> {
+export async function inspectLevel(folder: string, tables: TableChoice = 'all'): Promise<FileProblem[]> {
   // LevelDB takes its lock first, and with these options fails before it reads a file.
   const probe = new ClassicLevel(folder, { createIfMissing: false, errorIfExists: true })
   await probe.open().catch((error: unknown) => {
     if (systemCode(causeOf(error)) === 'LEVEL_LOCKED') throw openError(folder, error)
   })
-  return inspectFiles(folder, skipsTables).catch((error: unknown) => Promise.reject(openError(folder, error)))
+  return inspectFiles(folder, tables).catch((error: unknown) => Promise.reject(openError(folder, error)))
 }
 
 function refuseCorrupt(folder: string, problems: readonly FileProblem[]): void {
@@ -95,7 +97,7 @@ async function openVerified(folder: string, bufferBytes: number): Promise<Kv> {
     compression: false,
     // LevelDB should flush when `flush` asks for it, after the tables that it may compact have been verified.
     writeBufferSize: BUFFERS_MAX * bufferBytes,
-    maxFileSize: 16 * 1024 * 1024,
+    maxFileSize: TABLE_BYTES_MAX,
   })
   const open = async () => {
     await level.open()
@@ -133,7 +135,7 @@ async function openVerified(folder: string, bufferBytes: number): Promise<Kv> {
 
   const flush = async (range?: readonly [Uint8Array, Uint8Array]) => {
     if (corrupt) throw corrupt
-    await live.verifyBeforeFlush(range && { from: toBinary(range[0]), to: toBinary(range[1]) })
+    await live.verifyBeforeFlush(range && { smallest: toBinary(range[0]), largest: toBinary(range[1]) })
     live.freeze()
     for (let attempt = 0; attempt < FLUSH_ATTEMPTS && live.awaitsFlush; attempt++) {
       await level.compactRange(NO_KEY, NO_KEY)
@@ -210,7 +212,7 @@ async function openVerified(folder: string, bufferBytes: number): Promise<Kv> {
           await order.idle()
           await level.close()
           await live.update()
-          refuseCorrupt(folder, await inspectFiles(folder))
+          refuseCorrupt(folder, await inspectFiles(folder, 'exposed'))
           const before = live
           live = await open()
           await before.close()

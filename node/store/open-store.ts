@@ -1,12 +1,28 @@
-/** Opens the directory of a ledger's store: LevelDB, and the files of large blocks if its layout has them. */
+/** Opens the directory of a ledger's store: LevelDB, and the files of large blocks and of the index if its layout has them. */
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
 import { BlockFiles } from './block-files.ts'
 import { FiledKv } from './filed-kv.ts'
-import { META, STORE_VERSION, STORE_VERSION_OF_PLAIN_RAFT, STORE_VERSION_WITHOUT_FILES } from './keys.ts'
+import { inspectIndex } from './fsck-index.ts'
+import { openIndexedKv, type StoreKv } from './indexed-kv.ts'
+import {
+  INDEX_FOLDER,
+  META,
+  STORE_VERSION,
+  STORE_VERSION_OF_PLAIN_RAFT,
+  STORE_VERSION_WITHOUT_FILES,
+  STORE_VERSION_WITHOUT_INDEX_FILES,
+} from './keys.ts'
 import type { Kv } from './kv.ts'
 import { type LevelOptions, openLevel } from './level.ts'
 import { layoutOf } from './records.ts'
 import { siftValue } from './sift.ts'
 import { asUpgraded } from './upgrade.ts'
+
+export interface StoreFolderOptions extends LevelOptions {
+  /** The size of the index records after which they are written to a file. */
+  readonly indexBufferBytes?: number
+}
 
 /** All blocks pass through LevelDB's memory table in such a store. */
 const BUFFER_BYTES_WITHOUT_FILES = 32 * 1024 * 1024
@@ -15,7 +31,7 @@ const BUFFER_BYTES_WITHOUT_FILES = 32 * 1024 * 1024
  * The Kv below the checksums, for `LedgerStore.open` and fsck. A store of the first release can only be read. Throws like
  * `openLevel`.
  */
-export async function openStoreFolder(folder: string, options: LevelOptions = {}): Promise<Kv> {
+export async function openStoreFolder(folder: string, options: StoreFolderOptions = {}): Promise<StoreKv> {
   const level = await openLevel(folder, options)
   const layout = layoutOf(await siftValue(level, META.version))
   if (layout === STORE_VERSION_OF_PLAIN_RAFT) return asUpgraded(level)
@@ -26,13 +42,32 @@ export async function openStoreFolder(folder: string, options: LevelOptions = {}
     return openLevel(folder, { ...options, bufferBytes: BUFFER_BYTES_WITHOUT_FILES, wasOpen: true })
   }
   const kv = new FiledKv(level, new BlockFiles(folder))
-  // A corrupt store may have lost the pointer to a file, and a later layout may point to it in another way.
-  if (options.onProblems || layout !== STORE_VERSION) return kv
   try {
-    await kv.removeOrphans()
+    // A corrupt store may have lost the pointer to a file, and a later layout may point to it in another way.
+    const isKnown = layout === STORE_VERSION || layout === STORE_VERSION_WITHOUT_INDEX_FILES
+    if (isKnown && !options.onProblems) await kv.removeOrphans()
+    return await withIndexFiles(kv, folder, layout, options)
   } catch (error) {
     await level.close()
     throw error
   }
-  return kv
+}
+
+/** @param layout undefined if the store is new, or has lost its version record */
+async function withIndexFiles(
+  kv: Kv,
+  folder: string,
+  layout: number | undefined,
+  { onProblems, indexBufferBytes }: StoreFolderOptions,
+): Promise<StoreKv> {
+  if (layout !== undefined && layout !== STORE_VERSION) return kv
+  const directory = join(folder, INDEX_FOLDER)
+  if (!onProblems) {
+    const isNew = async () => !(await kv.findFirst([META.version, META.applied]))
+    return layout !== undefined || (await isNew()) ? openIndexedKv(kv, directory, indexBufferBytes) : kv
+  }
+  if (layout === undefined && !existsSync(directory)) return kv
+  const inspected = await inspectIndex(kv, directory)
+  onProblems(inspected.problems)
+  return inspected.kv
 }

@@ -7,7 +7,13 @@ import { canonicalJson, count, fields, type Json, parseCanonicalJson, text, text
 import { HASH_BYTES, VALIDATORS_MAX } from '../../src/limits.ts'
 import { parseCheckpoint } from '../../src/notes/checkpoint.ts'
 import { parseNote } from '../../src/notes/note.ts'
-import { META, STORE_VERSION, STORE_VERSION_OF_PLAIN_RAFT, STORE_VERSION_WITHOUT_FILES } from './keys.ts'
+import {
+  META,
+  STORE_VERSION,
+  STORE_VERSION_OF_PLAIN_RAFT,
+  STORE_VERSION_WITHOUT_FILES,
+  STORE_VERSION_WITHOUT_INDEX_FILES,
+} from './keys.ts'
 import type { Kv, KvWrite } from './kv.ts'
 import { damaged, StoreError } from './store-error.ts'
 
@@ -38,8 +44,8 @@ const SPENT_KEYS_MAX = 256
 
 // ---- version: JSON {genesis, version}
 
-export function versionWrite(genesis: string): KvWrite {
-  return { key: META.version, value: canonicalJson({ version: STORE_VERSION, genesis }) }
+export function versionWrite(genesis: string, version = STORE_VERSION): KvWrite {
+  return { key: META.version, value: canonicalJson({ version, genesis }) }
 }
 
 /** Refuses a store of layout 1, whose values had no checksums; `raw` is the Kv below them. */
@@ -79,7 +85,8 @@ export function readVersion(bytes: Uint8Array): { version: number; genesis: stri
 
 /** Throws StoreError `store-version` unless a node can run on this layout. */
 export function refuseUnknown(version: number): void {
-  if (version === STORE_VERSION || version === STORE_VERSION_WITHOUT_FILES) return
+  if ([STORE_VERSION, STORE_VERSION_WITHOUT_INDEX_FILES, STORE_VERSION_WITHOUT_FILES].includes(version))
+    return
   throw otherLayout(version)
 }
 
@@ -91,7 +98,7 @@ export function otherLayout(version: number): StoreError {
       : version > STORE_VERSION
         ? 'A later release wrote it: install that one.'
         : 'Start it with the release that wrote it.'
-  const message = `The store has layout version ${version}; this program reads ${STORE_VERSION_WITHOUT_FILES} and ${STORE_VERSION}. ${next}`
+  const message = `The store has layout version ${version}; this program reads ${STORE_VERSION_WITHOUT_FILES} to ${STORE_VERSION}. ${next}`
   return new StoreError('store-version', message, { layout: version })
 }
 

@@ -4,21 +4,18 @@
  * applied, and its hash covers them.
  */
 import { equalBytes, fromU64 } from '../../src/bytes.ts'
-import { errorCode } from '../../src/errors.ts'
-import { type Block, decodeBlockInSteps } from '../../src/ledger/block.ts'
-import { type Entry, entryAt } from '../../src/ledger/entry.ts'
+import type { Block } from '../../src/ledger/block.ts'
 import { HASH_BYTES } from '../../src/limits.ts'
 import { TILE_WIDTH } from '../../src/merkle/tiles.ts'
+import type { Paced } from '../platform/paced.ts'
 import type { AppliedChain } from './applied-chain.ts'
 import { type BlockFacts, decodeFacts } from './block-facts.ts'
 import { derivedWrites, factsOf } from './derived.ts'
 import { blockKey, factsKey } from './keys.ts'
 import type { Kv, KvWrite } from './kv.ts'
+import { decodePaced, entriesPaced, unlessCorrupt } from './paced-reads.ts'
 import { damaged } from './store-error.ts'
 import { TreeStore } from './tree-store.ts'
-
-/** Runs a short piece of work, and then waits as long as the rate limit demands. */
-export type Paced = <T>(work: () => T | Promise<T>) => Promise<T>
 
 export interface Scrubbed {
   /** False if the block is corrupt or missing. Its derived records were not checked then. */
@@ -27,8 +24,8 @@ export interface Scrubbed {
   readonly rebuilt: number
 }
 
-/** Decoding this many takes about 2 ms. */
-const ENTRIES_AT_ONCE = 16
+/** Reading this many takes about 2 ms. */
+const RECORDS_AT_ONCE = 128
 /** The first bytes of the records that name the newest block with an event, a source or a type. */
 const NEWEST_WINS = [...'EV'].map((letter) => letter.charCodeAt(0))
 
@@ -88,19 +85,11 @@ export class ScrubPass {
 
   async #wrongRecords(block: Block, facts: BlockFacts, tiles: readonly KvWrite[]): Promise<KvWrite[]> {
     const paced = this.#paced
-    const entries: Entry[] = []
-    // The leaves of genesis are in no index.
-    const count = facts.height === 0 ? 0 : block.seal.count
-    while (entries.length < count) {
-      const length = Math.min(ENTRIES_AT_ONCE, count - entries.length)
-      entries.push(
-        ...(await paced(() => Array.from({ length }, (_, i) => entryAt(block, entries.length + i)))),
-      )
-    }
+    const entries = await entriesPaced(block, paced)
     const expected = [...(await paced(() => derivedWrites({ block, entries }, facts))), ...tiles]
     const wrong: KvWrite[] = []
-    for (let at = 0; at < expected.length; at += 8 * ENTRIES_AT_ONCE) {
-      const some = expected.slice(at, at + 8 * ENTRIES_AT_ONCE)
+    for (let at = 0; at < expected.length; at += RECORDS_AT_ONCE) {
+      const some = expected.slice(at, at + RECORDS_AT_ONCE)
       const keys = some.map(({ key }) => key)
       const found =
         (await unlessCorrupt(paced(() => this.#kv.getMany(keys)))) ??
@@ -109,26 +98,6 @@ export class ScrubPass {
     }
     return wrong
   }
-}
-
-/** Undefined if the bytes are not a block. */
-export async function decodePaced(bytes: Uint8Array, paced: Paced): Promise<Block | undefined> {
-  const steps = decodeBlockInSteps(bytes, true)
-  const next = () => {
-    try {
-      return steps.next()
-    } catch {
-      return undefined
-    }
-  }
-  for (let step = await paced(next); step; step = await paced(next)) if (step.done) return step.value
-  return undefined
-}
-
-export function unlessCorrupt<T>(read: Promise<T>): Promise<T | undefined> {
-  return read.catch((error: unknown) =>
-    errorCode(error) === 'store-damaged' ? undefined : Promise.reject(error),
-  )
 }
 
 function agrees({ key, value }: KvWrite, stored: Uint8Array | undefined): boolean {

@@ -1,11 +1,13 @@
 /** What the scrubber of a running node needs of its store: checks, the repair of a block, and its cursor. */
 import { fromU64, u64 } from '../../src/bytes.ts'
 import type { Block } from '../../src/ledger/block.ts'
+import type { Paced } from '../platform/paced.ts'
 import type { AppliedChain } from './applied-chain.ts'
 import { pieceSizes, pointerTo } from './block-pointer.ts'
 import { blockKey, cursorKey, eventHashKey } from './keys.ts'
 import type { Kv } from './kv.ts'
-import { decodePaced, type Paced, ScrubPass, unlessCorrupt } from './scrub-pass.ts'
+import { decodePaced, unlessCorrupt } from './paced-reads.ts'
+import { ScrubPass } from './scrub-pass.ts'
 
 const CURSOR = cursorKey('store', 'scrub')
 

@@ -1,10 +1,10 @@
 /**
  * Upgrades a store of layout 3, which the first release wrote. Blocks, tree, indexes, certificates, pending entries and
- * the cosigned checkpoint are the same in the present layout, and stay where they are. Four records differ:
+ * the cosigned checkpoint are the same in layout 5, and stay where they are. Four records differ:
  *
  * | record | in layout 3 | afterwards |
  * |---|---|---|
- * | version | 3 | STORE_VERSION |
+ * | version | 3 | 5 |
  * | hard state | {term, votedFor} | the next term without a vote, so the old vote stays the only one of its term |
  * | certified | none | the last block of the log, as an inherited lock (consensus/README.md) |
  * | recovering | {without} | the same waiver in the present record |
@@ -18,7 +18,7 @@ import { count, fields, parseCanonicalJson, texts } from '../../src/json.ts'
 import { decodeBlock } from '../../src/ledger/block.ts'
 import { VALIDATORS_MAX } from '../../src/limits.ts'
 import { checkedKv, sealValue } from './checked-kv.ts'
-import { blockKey, META, STORE_VERSION_OF_PLAIN_RAFT } from './keys.ts'
+import { blockKey, META, STORE_VERSION_OF_PLAIN_RAFT, STORE_VERSION_WITHOUT_INDEX_FILES } from './keys.ts'
 import type { Kv, KvWrite } from './kv.ts'
 import { toRaftBlock } from './raft-log.ts'
 import * as records from './records.ts'
@@ -28,7 +28,10 @@ type Conversion = (kv: Kv) => Promise<KvWrite | undefined>
 
 const CONVERSIONS: Readonly<Record<string, Conversion>> = {
   'The version record': async (kv) =>
-    records.versionWrite(records.readVersion(await need(kv, META.version)).genesis),
+    records.versionWrite(
+      records.readVersion(await need(kv, META.version)).genesis,
+      STORE_VERSION_WITHOUT_INDEX_FILES,
+    ),
   "Raft's term and vote": async (kv) => {
     const { term } = jsonOf(await need(kv, META.hardState), ['term', 'votedFor'])
     return records.hardStateWrite({ ...records.NO_HARD_STATE, term: count(term, '"term"') + 1 })

@@ -1,5 +1,6 @@
 /** Real nodes meet corrupt files: block files are repaired while the node serves, and fsck names all other files. */
 import assert from 'node:assert/strict'
+import { existsSync } from 'node:fs'
 import { readdir, readFile, rm, stat, utimes, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { startNode } from '../../node/app/start.ts'
@@ -62,6 +63,23 @@ describe('a node with corrupt files', function () {
     assert.match(await operator.follow('store-corrupt', 'qat status'), /^Store +\d blocks repaired; scrub/m)
     const metrics = await (await fetch(`${cluster.url('delta')}/metrics`)).text()
     assert.match(metrics, /^qat_store_repairs_total\{kind="block".*\} [45]$/m)
+  })
+
+  it('rebuilds a corrupt index file while it takes part, and records no event twice', async () => {
+    const once = event()
+    const first = await cluster.call('delta', 'event.submit', { event: once, wait: 'final' })
+    await cluster.stop('delta')
+    await cluster.start('delta')
+    const files = (await readdir(join(store(), 'index'))).map((name) => join(store(), 'index', name))
+    for (const path of files) await change(path, () => 10)
+    const again = await cluster.call('delta', 'event.submit', { event: once, wait: 'final' })
+    assert.equal(again.index, first.index)
+    await submit(100)
+    await until(() => !files.some((path) => existsSync(path)), STEP_MS)
+    await until(
+      async () => (await cluster.call('delta', 'cluster.status')).store.repairedRecords > 0,
+      STEP_MS,
+    )
   })
 
   it('repairs the blocks of an observer from its upstream node', async () => {

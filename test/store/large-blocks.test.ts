@@ -163,7 +163,8 @@ describe('a store with large blocks', function () {
   }
 
   it('is not taken for a new store when only the files of blocks are left', async () => {
-    for (const name of await readdir(folder)) if (name !== 'blocks') await rm(join(folder, name))
+    for (const name of await readdir(folder))
+      if (name !== 'blocks') await rm(join(folder, name), { recursive: true })
     await rejects(openStoreFolder(folder), damaged)
     equal((await blockFilesOf(folder)).length, BLOCKS)
   })

@@ -14,15 +14,16 @@ import { opensslSuite } from '../../node/crypto/openssl.ts'
 import { LedgerReader } from '../../node/ledger/reading/reader.ts'
 import { checkFolder } from '../../node/store/check-folder.ts'
 import { checkedKv } from '../../node/store/checked-kv.ts'
-import { blockKey, META } from '../../node/store/keys.ts'
+import { blockKey, LOOKUPS, META } from '../../node/store/keys.ts'
 import { LedgerStore } from '../../node/store/ledger-store.ts'
 import { openLevel } from '../../node/store/level.ts'
 import { Table } from '../../node/store/leveldb/table.ts'
+import { migrateStore } from '../../node/store/migrate.ts'
 import { openStoreFolder } from '../../node/store/open-store.ts'
 import { toRaftBlock } from '../../node/store/raft-log.ts'
 import { layoutOf } from '../../node/store/records.ts'
 import { damaged } from '../../node/store/store-error.ts'
-import { fromHex } from '../../src/bytes.ts'
+import { equalBytes, fromHex } from '../../src/bytes.ts'
 import { decodeEntry, signEntry } from '../../src/ledger/entry.ts'
 import { createGenesis, type Genesis } from '../../src/ledger/genesis.ts'
 import { policyOf } from '../../src/ledger/membership.ts'
@@ -58,7 +59,7 @@ describe('a store of an earlier release', function () {
       const kv = await openStoreFolder(join(dir, version), { create: false })
       try {
         await assert.rejects(LedgerStore.open(kv, await exampleGenesis()), (error: Error) => {
-          assert.match(error.message, new RegExp(`layout version ${version}; this program reads 4 and 5`))
+          assert.match(error.message, new RegExp(`layout version ${version}; this program reads 4 to 6`))
           return refused('store-version')(error)
         })
       } finally {
@@ -117,7 +118,7 @@ describe('a store of an earlier release', function () {
       return [layoutOf(version), bytes?.length === block.bytes.length, (await blockFilesOf(folder)).length]
     }
     assert.deepEqual(await found(old, 4), [4, true, 0])
-    assert.deepEqual(await found(fresh, 1), [5, false, 1])
+    assert.deepEqual(await found(fresh, 1), [6, false, 1])
   })
 
   it('has each table verified once with layout 4, which is opened twice', async () => {
@@ -154,6 +155,44 @@ describe('a store of an earlier release', function () {
       await kv.close()
     }
   })
+
+  for (const layout of ['4', '5']) {
+    it(`is migrated from layout ${layout} with all its records, also after an interruption`, async () => {
+      const name = `migrated ${layout}`
+      const folder = join(dir, name)
+      await cp(join(dir, layout), folder, { recursive: true })
+      const read = async (opening, ranges) => {
+        const kv = await opening
+        const records = await Promise.all(ranges.map((range) => Array.fromAsync(kv.range(range))))
+        await kv.close()
+        return records.flat().filter(([key]) => !equalBytes(key, META.version))
+      }
+      const ranges = Array.from({ length: 26 }, (_, i) => ({
+        from: Uint8Array.of(65 + i),
+        to: Uint8Array.of(66 + i),
+      }))
+      const before = await read(openStoreFolder(folder), ranges)
+      const old = await read(openLevel(folder), LOOKUPS)
+      await assert.rejects(
+        migrateStore(folder, () => assert.fail('interrupted')),
+        /interrupted/,
+      )
+      assert.deepEqual(await read(openStoreFolder(folder), ranges), before)
+      assert.deepEqual([await migrateStore(folder), await migrateStore(folder)], [true, false])
+      assert.deepEqual(await read(openLevel(folder), LOOKUPS), [])
+      // As after a crash that follows the change of the version record.
+      const level = await openLevel(folder)
+      await level.write(
+        old.map(([key, value]) => ({ key, value })),
+        true,
+      )
+      assert.equal(layoutOf(await checkedKv(level).get(META.version)), 6)
+      await level.close()
+      assert.deepEqual(await read(openStoreFolder(folder), ranges), before)
+      assert.deepEqual((await check(name)).findings.kept, [])
+      assert.equal(await migrateStore(folder), true)
+    })
+  }
 
   it('may lack in-toto statements in an index: fsck says so, and the node adds them when it starts', async () => {
     const old = '4, with a statement'

@@ -12,7 +12,15 @@ import { createLogger } from '../../node/platform/logger.ts'
 import { createMeters } from '../../node/platform/metrics.ts'
 import { BlockFiles } from '../../node/store/block-files.ts'
 import { sealValue } from '../../node/store/checked-kv.ts'
-import { blockKey, eventKey, factsKey, indexKey, leafKey } from '../../node/store/keys.ts'
+import {
+  AMENDMENTS,
+  blockKey,
+  eventKey,
+  factsKey,
+  indexKey,
+  LOOKUPS,
+  leafKey,
+} from '../../node/store/keys.ts'
 import { openStoreFolder } from '../../node/store/open-store.ts'
 import { u64, utf8 } from '../../src/bytes.ts'
 import { decodeBlock } from '../../src/ledger/block.ts'
@@ -72,7 +80,13 @@ describe('the scrubber', function () {
     start(sources).scrubNow()
     await until(() => scrubber.status.scrubbed !== undefined || fatal !== undefined)
   }
-  const content = () => Array.fromAsync(raw.range({ from: utf8('A'), to: utf8('[') }))
+  /** All records but the amendments to the index, which the others include. */
+  const content = () =>
+    Promise.all(
+      [{ from: utf8('A'), to: AMENDMENTS.from }, ...LOOKUPS].map((range) =>
+        Array.fromAsync(raw.range(range)),
+      ),
+    )
   const prune = (of, height: number, subject: string, prunedAt = 1) =>
     of.pruning.prune({
       ...{ height, why: { prunedAt, decision: 1 }, pause: async () => {} },

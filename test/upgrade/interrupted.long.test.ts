@@ -4,9 +4,10 @@ import { cp, readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { upgradeFolder, upgradeIndexes } from '../../node/folder/upgrade.ts'
 import { checkedKv } from '../../node/store/checked-kv.ts'
-import { META } from '../../node/store/keys.ts'
+import { LOOKUPS, META } from '../../node/store/keys.ts'
 import type { KvWrite } from '../../node/store/kv.ts'
 import { openLevel } from '../../node/store/level.ts'
+import { openStoreFolder } from '../../node/store/open-store.ts'
 import { toHex, utf8 } from '../../src/bytes.ts'
 import { QAT, qat, scratch } from '../cli/run-qat.ts'
 import { earlierRelease } from '../support/releases.ts'
@@ -17,10 +18,13 @@ const nodeArgs = ['--import', new URL('./kill-at-step.ts', import.meta.url).href
 /** All records of the store, and the files beside it without the drafts that a crash leaves. */
 async function contentOf(dir: string) {
   const records = new Map<string, string>()
-  const kv = await openLevel(join(dir, 'store'), { create: false })
-  for await (const [key, value] of kv.range({ from: utf8('A'), to: utf8('[') }))
-    records.set(toHex(key), toHex(value))
-  await kv.close()
+  const read = async (kv, ranges) => {
+    for (const range of ranges)
+      for await (const [key, value] of kv.range(range)) records.set(toHex(key), toHex(value))
+    await kv.close()
+  }
+  await read(await openLevel(join(dir, 'store'), { create: false }), [{ from: utf8('A'), to: utf8('[') }])
+  await read(await openStoreFolder(join(dir, 'store')), LOOKUPS)
   const files = new Map<string, string>()
   for (const found of await readdir(dir, { withFileTypes: true })) {
     if (found.isFile() && !found.name.startsWith('.'))

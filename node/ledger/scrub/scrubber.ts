@@ -2,13 +2,14 @@
  * Verifies the store of a running node in the background, pass after pass, and has corrupt blocks repaired. Corruption that
  * cannot be repaired while the node serves stops it.
  */
-import { errorCode, errorMessage } from '../../../src/errors.ts'
+import { errorCode, errorMessage, QatError } from '../../../src/errors.ts'
 import { formatInstant } from '../../../src/json.ts'
 import type { ClusterStatus } from '../../api/results.ts'
 import { boundedLog } from '../../platform/bounded-log.ts'
 import type { Clock } from '../../platform/clock.ts'
 import type { Logger } from '../../platform/logger.ts'
 import type { Meters } from '../../platform/metrics.ts'
+import type { IndexEvent } from '../../store/index/index-upkeep.ts'
 import type { LedgerStore } from '../../store/ledger-store.ts'
 import { type BlockRepairPorts, BlockRepairs } from './block-repairs.ts'
 import { scrubMeters } from './meters.ts'
@@ -21,11 +22,13 @@ const PERIOD_FACTOR = 1_000
 const REST_MS_MIN = 60_000
 /** A longer pass saves its progress at this interval, and continues there after a restart. */
 const SAVE_MS = 60_000
+/** If a read waits longer for a rebuild of the index, it fails, and the node steps down until the rebuild has ended. */
+const INDEX_WAIT_MS = 10_000
 
 export type ScrubStatus = NonNullable<ClusterStatus['store']>
 
 export interface ScrubberPorts extends Pick<BlockRepairPorts, 'sources'> {
-  readonly store: Pick<LedgerStore, 'genesis' | 'onCorruptRead' | 'scrubbing' | 'tip'>
+  readonly store: Pick<LedgerStore, 'genesis' | 'indexes' | 'onCorruptRead' | 'scrubbing' | 'tip'>
   /** The longest time between the beginnings of two passes, unless a pass itself takes longer. */
   readonly periodMs: number
   readonly clock: Pick<Clock, 'after' | 'elapsed' | 'now'>
@@ -54,6 +57,8 @@ export class Scrubber {
     this.#throttle = new Throttle(ports.clock, SCRUB_SHARE, signal)
     this.#repairs = new BlockRepairs({ ...this.#ports, onRepaired: () => this.#count('block', 1) }, signal)
     this.#meters = scrubMeters(ports.meters, () => this.status)
+    // Before the start, which may have to wait for a rebuild.
+    ports.store.indexes?.watch((event) => this.#onIndexEvent(event))
   }
 
   get status(): ScrubStatus {
@@ -68,6 +73,7 @@ export class Scrubber {
 
   start(): void {
     const { store } = this.#ports
+    if (store.indexes) store.indexes.waitMs = INDEX_WAIT_MS
     store.onCorruptRead = ({ height, isInTable, error }) => {
       if (isInTable) this.#fail(error)
       // Corruption seldom comes alone, so a pass begins at once.
@@ -105,6 +111,9 @@ export class Scrubber {
     await throttle.rest(this.#restMs)
     this.#restMs = REST_MS_MIN
     const [startMs, workedBefore, end] = [clock.elapsed(), throttle.workedMs, store.tip.height]
+    this.#progress = 0
+    // First, because it takes a small part of the time and finds most corruption.
+    await scrubbing.verifyFiles(throttle.paced)
     const pass = scrubbing.pass(throttle.paced)
     let [saved, savedMs] = [await scrubbing.cursor(), startMs]
     for (let height = saved; height <= end; height++) {
@@ -121,7 +130,6 @@ export class Scrubber {
       saved = height
       savedMs = clock.elapsed()
     }
-    await scrubbing.verifyFiles(throttle.paced)
     if (saved > 0) await scrubbing.setCursor(0)
     this.#progress = undefined
     this.#scrubbedAt = clock.now()
@@ -129,6 +137,22 @@ export class Scrubber {
     this.#meters.seconds.set(tookMs / 1_000)
     const nextMs = Math.min(periodMs, PERIOD_FACTOR * (throttle.workedMs - workedBefore))
     this.#restMs = Math.max(REST_MS_MIN, nextMs - tookMs)
+  }
+
+  #onIndexEvent(event: IndexEvent): void {
+    const { logger, store } = this.#ports
+    if (event.kind === 'corrupt') {
+      logger.warn({ ...event }, 'an index file is corrupt or missing, and is being rebuilt')
+      this.scrubNow()
+    } else if (event.kind === 'rebuilt') {
+      logger.info({ ...event }, 'an index file was rebuilt')
+      this.#count('record', event.records)
+    } else {
+      const { error } = event
+      logger.warn({ error: errorMessage(error) }, 'an index file cannot be written yet')
+      const height = error instanceof QatError && error.code === 'store-damaged' && error.facts.height
+      if (typeof height === 'number' && height <= store.tip.height) this.#repairs.add(height)
+    }
   }
 
   #count(kind: 'block' | 'record', count: number): void {

@@ -13,6 +13,8 @@ export interface Page {
 /** A page ends after this many keys, deleted ones included, or after this many bytes of values. */
 const PAGE = { keys: 1_024, bytes: 262_144 }
 
+export type RecordReader = Pick<Layers, 'get' | 'page'>
+
 export class Layers {
   readonly #recent: readonly RecentWrites[]
   /** Each run has sorted tables that do not overlap. The newest run is first. */
@@ -57,24 +59,28 @@ export class Layers {
       ...this.#recent.map((writes) => writes.rows(span)),
       ...this.#runs.map((run) => rowsOfRun(run, span, onCorrupt)),
     ]
-    const heads = sources.map((source): Row | undefined => source.next().value)
-    const records: [Binary, Binary][] = []
-    for (let keys = 1, bytes = 0; ; keys++) {
-      let next: Binary | undefined
-      for (const head of heads) {
-        if (head && (next === undefined || (span.reverse ? head.key > next : head.key < next)))
-          next = head.key
-      }
-      if (next === undefined) return { records, rest: undefined }
-      let newest: Row | undefined
-      for (const [i, source] of sources.entries()) {
-        for (; heads[i]?.key === next; heads[i] = source.next().value) newest = newer(newest, heads[i])
-      }
-      if (newest?.value !== undefined) records.push([next, newest.value])
-      bytes += newest?.value?.length ?? 0
-      if (records.length >= limit || keys >= PAGE.keys || bytes >= PAGE.bytes) {
-        return { records, rest: span.reverse ? { ...span, to: next } : { ...span, from: `${next}\0` } }
-      }
+    return pageOf(sources, span, limit)
+  }
+}
+
+/** Merges sources that each have the rows of a span in its order. */
+export function pageOf(sources: readonly Iterator<Row>[], span: Span, limit: number): Page {
+  const heads = sources.map((source): Row | undefined => source.next().value)
+  const records: [Binary, Binary][] = []
+  for (let keys = 1, bytes = 0; ; keys++) {
+    let next: Binary | undefined
+    for (const head of heads) {
+      if (head && (next === undefined || (span.reverse ? head.key > next : head.key < next))) next = head.key
+    }
+    if (next === undefined) return { records, rest: undefined }
+    let newest: Row | undefined
+    for (const [i, source] of sources.entries()) {
+      for (; heads[i]?.key === next; heads[i] = source.next().value) newest = newer(newest, heads[i])
+    }
+    if (newest?.value !== undefined) records.push([next, newest.value])
+    bytes += newest?.value?.length ?? 0
+    if (records.length >= limit || keys >= PAGE.keys || bytes >= PAGE.bytes) {
+      return { records, rest: span.reverse ? { ...span, to: next } : { ...span, from: `${next}\0` } }
     }
   }
 }

@@ -8,7 +8,8 @@
 import { readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { SerialQueue } from '../../platform/serial-queue.ts'
-import type { Binary, Span } from './coding.ts'
+import type { Binary } from './coding.ts'
+import { compactionInputs, type KeyRange, overlap, SHALLOW_LEVEL } from './compaction-inputs.ts'
 import { CorruptFile } from './corrupt-file.ts'
 import { Layers } from './layers.ts'
 import { fileName, type Manifest, numbersOf, readManifest } from './manifest.ts'
@@ -18,12 +19,6 @@ import { logsOf, verifyLog, verifyTables } from './verify.ts'
 
 /** Above all sequence numbers that LevelDB will give out. */
 const RECENT_SEQUENCE = 2 ** 52
-/** LevelDB starts to compact when level 0 has this many tables. */
-const LEVEL_0_TABLES = 4
-/** The deepest level that most compactions read in full. Together, the levels up to it have about 150 MB. */
-const SHALLOW_LEVEL = 2
-/** In a smaller store, a flush may skip level 0, and so start a compaction at any time. */
-const SMALL_STORE_BYTES = 32 * 1024 * 1024
 
 export class LiveLayers {
   readonly #directory: string
@@ -95,18 +90,16 @@ export class LiveLayers {
   }
 
   /**
-   * Verifies the tables that LevelDB is about to compact, because it can abort the process on a corrupt one. Tables of deep
-   * levels are left out, unless they overlap `range`. Throws CorruptFile.
+   * Verifies the tables that LevelDB may compact after the next flush, and those that overlap `range`, because it can abort
+   * the process on a corrupt one. Throws CorruptFile.
    */
-  async verifyBeforeFlush(range?: Pick<Span, 'from' | 'to'>): Promise<void> {
+  async verifyBeforeFlush(range?: KeyRange): Promise<void> {
     await this.update()
     await this.#updates.run(async () => {
-      const infos = this.#tables.map(({ info }) => info)
-      const isSmall = infos.reduce((sum, { bytes }) => sum + bytes, 0) < SMALL_STORE_BYTES
-      const fillsLevel0 = infos.filter(({ level }) => level === 0).length + 1 >= LEVEL_0_TABLES
-      if (!range && !isSmall && !fillsLevel0) return
+      const flush = { bytes: this.unflushedBytes, tables: 1, keys: this.#recent.range }
+      const inputs = compactionInputs(this.#manifest!, flush)
       const isInput = ({ info }: Table) =>
-        info.level <= SHALLOW_LEVEL || (range && info.smallest <= range.to && info.largest >= range.from)
+        inputs.has(info) || (range && (info.level <= SHALLOW_LEVEL || overlap(info, range)))
       await verifyTables(this.#tables.filter(isInput))
     })
   }

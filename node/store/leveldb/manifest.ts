@@ -23,6 +23,8 @@ export interface Manifest {
   /** The oldest write-ahead log that is needed. The tables have all rows of older logs. */
   readonly logNumber: number
   readonly tables: readonly TableInfo[]
+  /** For each level, the key behind which its next compaction begins. */
+  readonly pointers: ReadonlyMap<number, Binary>
 }
 
 const TAG = { comparator: 1, log: 2, nextFile: 3, sequence: 4, pointer: 5, deleted: 6, added: 7, oldLog: 9 }
@@ -36,6 +38,7 @@ export function readManifest(directory: string): Manifest {
   if (corruptAt !== undefined) throw new CorruptFile(directory, file, corruptRecord(corruptAt))
   let logNumber: number | undefined
   const tables = new Map<number, TableInfo>()
+  const pointers = new Map<number, Binary>()
   for (const record of records) {
     const fields = new Fields(record)
     const key = () => fields.binary().slice(0, -TAG_BYTES)
@@ -47,7 +50,7 @@ export function readManifest(directory: string): Manifest {
       }
       const first = fields.varint()
       if (tag === TAG.log) logNumber = first
-      else if (tag === TAG.pointer) key()
+      else if (tag === TAG.pointer) pointers.set(first, key())
       else if (tag === TAG.deleted) tables.delete(fields.varint())
       else if (tag === TAG.added) {
         const number = fields.varint()
@@ -58,7 +61,7 @@ export function readManifest(directory: string): Manifest {
     }
   }
   if (logNumber === undefined) throw new CorruptFile(directory, file, 'is truncated')
-  return { file, bytes: bytes.length, logNumber, tables: [...tables.values()] }
+  return { file, bytes: bytes.length, logNumber, tables: [...tables.values()], pointers }
 }
 
 export function fileName(number: number, extension: 'ldb' | 'log'): string {

@@ -28,6 +28,16 @@ export class RecentWrites {
     return this.#bytes
   }
 
+  /** The least and the greatest key; undefined if there is none. */
+  get range(): { smallest: Binary; largest: Binary } | undefined {
+    let [smallest, largest]: (Binary | undefined)[] = []
+    for (const key of this.#values.keys()) {
+      if (smallest === undefined || key < smallest) smallest = key
+      if (largest === undefined || key > largest) largest = key
+    }
+    return smallest === undefined ? undefined : { smallest, largest: largest! }
+  }
+
   set(key: Binary, value: Binary | undefined): void {
     this.#bytes += ROW_BYTES + key.length + (value?.length ?? 0)
     const { size } = this.#values

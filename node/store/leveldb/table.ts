@@ -1,6 +1,7 @@
 /** Reads one of LevelDB's tables, and verifies the checksum of every block that it reads. */
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
 import { join } from 'node:path'
+import { crc32 } from 'node:zlib'
 import { systemCode } from '../../platform/system-code.ts'
 import { checksum, findEnd } from './checksum.ts'
 import { type Binary, Fields, firstWhere, type Row, type Span, TAG_BYTES } from './coding.ts'
@@ -35,6 +36,8 @@ export class Table {
   /** Keeps the file readable after LevelDB has deleted it. Undefined if it is missing or closed. */
   #descriptor: number | undefined
   #index: Index | undefined
+  /** The CRC-32 of each step that `verify` has found intact. node:zlib computes it several times as fast as `checksum`. */
+  readonly #verified: number[] = []
 
   /** @param salvages whether to find the data blocks without the index if that is corrupt */
   constructor(directory: string, info: TableInfo, salvages = false) {
@@ -81,13 +84,15 @@ export class Table {
     const size = fstatSync(this.#open()).size
     if (size !== this.info.bytes) throw this.#corrupt(`has ${size} bytes instead of ${this.info.bytes}`)
     const { offsets } = this.#readIndex()
-    for (let first = 0, last = 0; first < offsets.length - 1 && this.isOpen; first = last) {
+    for (let first = 0, last = 0, step = 0; first < offsets.length - 1 && this.isOpen; first = last, step++) {
       const start = offsets[first]!
       while (last < offsets.length - 1 && offsets[last]! - start < VERIFIED_BYTES) last++
       const bytes = this.#read(start, offsets[last]!)
-      for (let i = first; i < last; i++) {
+      const sum = crc32(bytes)
+      for (let i = first; i < last && sum !== this.#verified[step]; i++) {
         this.#contentOf(bytes.subarray(offsets[i]! - start, offsets[i + 1]! - start), offsets[i]!)
       }
+      this.#verified[step] = sum
       yield bytes.length
     }
   }

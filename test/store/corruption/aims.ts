@@ -8,6 +8,7 @@ const span = (start: number, end: number) => Array.from({ length: end - start },
 export function aimsIn(file: string, bytes: Buffer): Record<string, number[]> {
   if (file.endsWith('.ldb')) return inTable(bytes)
   if (file.endsWith('.log')) return inLog(bytes)
+  if (file.endsWith('.idx')) return inIndex(bytes)
   const kind = /MANIFEST|CURRENT|STOPPED|blocks/.exec(file)?.[0] ?? 'state of a feature'
   return { [kind]: span(0, bytes.length) }
 }
@@ -41,6 +42,18 @@ function inTable(bytes: Buffer): Record<string, number[]> {
     'table: end of the filter': span(namesAt - 10, namesAt - 5),
     'table: index': span(indexAt, footerAt),
     'table: footer': span(footerAt, bytes.length),
+  }
+}
+
+function inIndex(bytes: Buffer): Record<string, number[]> {
+  const footerAt = bytes.length - 66
+  const directoryAt = bytes.readUIntBE(footerAt + 24, 6)
+  const filterAt = directoryAt + 40 * bytes.readUIntBE(footerAt + 18, 6)
+  return {
+    'index: page': span(0, directoryAt),
+    'index: directory': span(directoryAt, filterAt),
+    'index: filter': span(filterAt, footerAt),
+    'index: footer': span(footerAt, bytes.length),
   }
 }
 

@@ -50,8 +50,10 @@ export async function runTrial(sample, seed: number) {
         if (random.chance(0.5)) await node.compact().then(() => rightOrRefused(node))
       })
     }
-    // A running node may have replaced its log by a table, which it writes from memory.
-    const isGone = !existsSync(join(dir, change.file))
+    // A running node may have replaced its log by a table, which it writes from memory, rebuilt an index file, or
+    // recovered an erasure key.
+    const path = join(dir, change.file)
+    const isGone = !existsSync(path) || readFileSync(path)[change.at] === change.original
     const findings = await fsck(sample, dir)
     const names = (text: string) => findings.kept.some(({ where, what }) => `${where} ${what}`.includes(text))
     if (isGone) assert.deepEqual(findings.kept, [])
@@ -105,7 +107,7 @@ async function changeByte(dir: string, random: Random) {
   const handle = await open(join(dir, file), 'r+')
   const { buffer } = await handle.read(Buffer.alloc(1), 0, 1, at)
   await handle.write(Uint8Array.of(buffer[0] ^ mask), 0, 1, at).finally(() => handle.close())
-  return { aim, file, at, mask }
+  return { aim, file, at, mask, original: buffer[0] }
 }
 
 function taskOf({ genesis }, dir: string) {

@@ -1,0 +1,79 @@
+/** Writes index files: from memory, by merging others, and from the blocks. It decides which files to merge. */
+import { syncFolder } from '../../platform/durable-file.ts'
+import type { Paced } from '../../platform/paced.ts'
+import { IndexFile } from './index-file.ts'
+import { merge, pack } from './pages.ts'
+import { ALL_KEYS, MemoryPart, type Part } from './part.ts'
+import type { BlockSource, Change } from './ports.ts'
+
+/** A merge must give a file this many times as large as its largest input, so a record is rewritten three times or so. */
+const GROWTH = 6
+/** Limits the time to rebuild one file, and the space that a merge needs: about 800 MB. */
+const FILE_RECORDS_MAX = 2 ** 24
+/** Smaller files count as this large. Each stop of a node writes one. */
+const SMALL_RECORDS = 4_096
+
+/** The first adjacent files that are worth merging. */
+export function filesToMerge(parts: readonly Part[]): IndexFile[] | undefined {
+  for (let first = 0; first < parts.length; first++) {
+    const files: IndexFile[] = []
+    let [total, largest] = [0, 0]
+    for (const part of parts.slice(first)) {
+      if (!(part instanceof IndexFile) || part.problem) break
+      const size = Math.max(SMALL_RECORDS, part.records)
+      total += size
+      largest = Math.max(largest, size)
+      if (total > FILE_RECORDS_MAX) break
+      files.push(part)
+      if (total >= GROWTH * largest) return files
+    }
+  }
+  return undefined
+}
+
+export class FileBuilder {
+  readonly #directory: string
+  readonly #blocks: BlockSource
+  readonly #free: () => Promise<number>
+
+  constructor(directory: string, blocks: BlockSource, free: () => Promise<number>) {
+    this.#free = free
+    this.#directory = directory
+    this.#blocks = blocks
+  }
+
+  async fromMemory(part: MemoryPart): Promise<IndexFile> {
+    const { from, to } = part
+    const blockHash = await this.#blocks.hash(to)
+    const rows = [...part.rows(ALL_KEYS)]
+    const pages = merge([[pack(rows)]])
+    return IndexFile.write(this.#directory, { from, to, blockHash, records: rows.length, pages })
+  }
+
+  /** One file with the records of the blocks from `from` on, until `to` or until it has `bytes` in memory. */
+  async fromBlocks(from: number, to: number, bytes: number, paced: Paced): Promise<IndexFile> {
+    const part = new MemoryPart(from)
+    while (part.to < to && part.bytes < bytes) await this.#blocks.extend(part, paced)
+    return this.fromMemory(part)
+  }
+
+  /** Undefined if that would nearly fill the disk. `changes` must be sorted, and must add no key. */
+  async merged(
+    files: readonly IndexFile[],
+    signal: AbortSignal,
+    changes: readonly Change[] = [],
+  ): Promise<IndexFile | undefined> {
+    const sum = (field: 'bytes' | 'records') => files.reduce((total, file) => total + file[field], 0)
+    if ((await this.#free()) < 2 * sum('bytes')) return undefined
+    const { to, blockHash } = files.at(-1)!
+    const pages = merge([...files.map((file) => file.pages()), [pack(changes)]])
+    const file = { from: files[0]!.from, to, blockHash, records: sum('records'), pages }
+    return IndexFile.write(this.#directory, file, signal)
+  }
+
+  async remove(files: readonly IndexFile[]): Promise<void> {
+    if (files.length === 0) return
+    for (const file of files) await file.remove()
+    await syncFolder(this.#directory)
+  }
+}

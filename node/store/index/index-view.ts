@@ -1,0 +1,36 @@
+/** Finds the present version of index records. Reads throw CorruptFile if a part that may have the record is unreadable. */
+import type { Binary, Span } from '../leveldb/coding.ts'
+import { type Page, pageOf, type RecordReader } from '../leveldb/layers.ts'
+import { hashOf, type KeyHash } from './filter.ts'
+import type { Part } from './part.ts'
+import type { Amended } from './ports.ts'
+
+const scratch = Buffer.alloc(64)
+
+export function hashOfKey(key: Binary): KeyHash {
+  return hashOf(scratch, 0, scratch.write(key, 'latin1'))
+}
+
+export class IndexView implements RecordReader {
+  /** In the order of their blocks. */
+  parts: readonly Part[]
+  readonly #amendments: Amended
+
+  constructor(parts: readonly Part[], amendments: Amended) {
+    this.parts = parts
+    this.#amendments = amendments
+  }
+
+  get(key: Binary): Binary | undefined {
+    const { parts } = this
+    const hash = hashOfKey(key)
+    let row = this.#amendments.rows.find(key)
+    for (let i = parts.length - 1; !row && i >= 0; i--) row = parts[i]!.find(key, hash)
+    return row?.value
+  }
+
+  page(span: Span, limit: number): Page {
+    const sources = [this.#amendments.rows, ...this.parts].map((part) => part.rows(span))
+    return pageOf(sources, span, limit)
+  }
+}
