@@ -367,6 +367,18 @@ export const SUITES: readonly Suite[] = [
     paths: ['node/sources/{gateway,webhooks}/**'],
     seconds: 60,
   },
+  {
+    name: 'long-term',
+    tests: long('long-term'),
+    paths: [
+      'src/light/**',
+      'node/features/timestamps/**',
+      'node/crypto/{time-stamp,x509}*',
+      'node/{cli,client}/**/{fetch-,find-stamps,long-term,proof,prove,renew,verify}*',
+    ],
+    seconds: 90,
+    maySkip: 'the time-stamping authority needs the openssl command',
+  },
   { name: 'witness', tests: long('witness'), paths: ['node/features/witness/**'], seconds: 25 },
 
   {

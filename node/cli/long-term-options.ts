@@ -18,9 +18,9 @@ key. Get the proof with "qat prove --at FILE".
 and shows before which time the entry existed. Get the proof with "qat prove
 --time-stamp". Revocation is not checked.
 
---compromised: KEY is a key id, or the name of a validator or witness for its
-key in the trust policy. Its signatures count only if a time stamp or other
-keys show that they are older than TIME; see "qat help times".`
+--compromised: KEY is a key id, or the name of a validator or witness for all
+its keys. Its signatures count only if a time stamp or other keys show that they
+are older than TIME. See "qat help times" for the forms of TIME.`
 
 export function addLongTermOptions(command: Command): Command {
   return command

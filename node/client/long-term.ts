@@ -9,7 +9,7 @@ import { parsePolicy } from '../../src/notes/policy.ts'
 import { OperationError } from '../platform/operation-error.ts'
 
 export interface CompromisedKey {
-  /** A key id, or the name of a validator or witness, for its key in the trust policy. */
+  /** A key id, or the name of a validator or witness of the trust policy, for all its keys. */
   readonly key: string
   /** In ms since 1970. */
   readonly sinceMs: number
@@ -55,8 +55,9 @@ export function longTermOf(
   const anchors = file ? decodeAnchors(file, checkToken !== undefined) : []
   const since = new Map<string, number>()
   for (const { key, sinceMs } of compromised) {
-    const keyid = keyIdOf(key, policy)
-    since.set(keyid, Math.min(sinceMs, since.get(keyid) ?? sinceMs))
+    // A name also stands for the keys that it gets by later changes, since any of them may be meant.
+    for (const each of [key, keyIdOf(key, policy)])
+      since.set(each, Math.min(sinceMs, since.get(each) ?? sinceMs))
   }
   return { checkpoint, checkToken, anchors, compromised: since }
 }
@@ -67,9 +68,9 @@ function keyIdOf(key: string, policy: Uint8Array | undefined): string {
   const keyid = named.get(key) ?? (KEY_ID.test(key) ? key : undefined)
   if (keyid !== undefined) return keyid
   const names = [...named].flatMap(([name, id]) => (id ? [name] : [])).join(', ')
-  const others = names
+  const others = policy
     ? `, nor a validator or witness of the trust policy (${names})`
-    : ', and no trust policy in use has that name'
+    : ". A saved checkpoint needs no validator's key, so name only the keys of submitters and admins"
   throw new OperationError(
     'usage',
     `The compromised key ${JSON.stringify(key)} is not a key id of 43 characters${others}.`,

@@ -174,7 +174,7 @@ export interface VerifyOptions extends CallOptions {
   readonly tsaRoots?: string | undefined
   /**
    * Keys whose signatures count only if they are provably older than `since`. `key` is a key id, or the name of a validator
-   * or witness for its key in the policy.
+   * or witness of the policy, for all its keys.
    */
   readonly compromised?: readonly { readonly key: string; readonly since: Date }[] | undefined
 }

@@ -28,6 +28,13 @@ export interface TstInfo {
   readonly hasCriticalExtension: boolean
 }
 
+export interface SignedAttributes {
+  /** The bytes that the signature covers. */
+  readonly signed: Uint8Array
+  /** The object identifier and the DER of each value in them. */
+  readonly values: readonly (readonly [string, Uint8Array])[]
+}
+
 /** A TimeStampReq for a SHA-256 hash, which asks for the authority's certificate. */
 export function encodeRequest(imprint: Uint8Array, nonce: bigint): Uint8Array {
   const sequence = (...value: AsnType[]) => new Sequence({ value })
@@ -48,13 +55,28 @@ export function readResponse(der: Uint8Array): Uint8Array | { readonly status: b
   return GRANTED.includes(status) ? as(token, Sequence).valueBeforeDecodeView.slice() : { status }
 }
 
-/** The X.509 certificates in a token, byte for byte. */
-export function certificatesIn(token: Uint8Array): Uint8Array[] {
-  const [signedData] = items(items(decode(token))[1])
-  const set = tagged(items(signedData), 0)
-  return (set ? items(set) : [])
-    .filter((each) => each instanceof Sequence)
-    .map((each) => each.valueBeforeDecodeView)
+/** The parts of a token that are hashed or signed, byte for byte. */
+export function exactParts(token: Uint8Array): {
+  readonly certificates: Uint8Array[]
+  readonly attributes: SignedAttributes
+} {
+  const signedData = items(items(items(decode(token))[1])[0])
+  const set = tagged(signedData, 0)
+  const certificates = (set ? items(set) : []).filter((each) => each instanceof Sequence)
+  const [signer] = items(signedData.at(-1))
+  // The signer's identifier before them may have the same tag.
+  const attributes = tagged(items(signer).slice(2), 0)
+  const values = items(attributes).flatMap((attribute) => {
+    const [id, contents] = items(attribute)
+    return items(contents).map(
+      (value) => [as(id, ObjectIdentifier).getValue(), value.valueBeforeDecodeView] as const,
+    )
+  })
+  return {
+    certificates: certificates.map((each) => each.valueBeforeDecodeView),
+    // RFC 5652 section 5.4: they are signed with the tag of a SET.
+    attributes: { signed: Uint8Array.from(attributes!.valueBeforeDecodeView).fill(0x31, 0, 1), values },
+  }
 }
 
 export function readTstInfo(der: Uint8Array): TstInfo {

@@ -11,12 +11,13 @@ import type { StampedTime } from '../../src/light/standing.ts'
 import { VERIFIER_SKEW_MS } from '../../src/limits.ts'
 import { pemCertificates } from '../platform/tls-files.ts'
 import {
-  certificatesIn,
+  exactParts,
   readOctets,
   readOid,
   readSigningCertificate,
   readTstInfo,
   SHA_256,
+  type SignedAttributes,
   type TstInfo,
 } from './time-stamp-messages.ts'
 import { DIGESTS, findPath, keyOf, type ReadCertificate, RSA_PSS, readCertificate } from './x509-path.ts'
@@ -49,6 +50,7 @@ interface Token {
   readonly content: Uint8Array
   readonly info: TstInfo
   readonly signer: SignerInfo
+  readonly attributes: SignedAttributes
   readonly certificates: readonly ReadCertificate[]
 }
 
@@ -108,7 +110,7 @@ export function verifyToken(
 }
 
 function readToken(der: Uint8Array): Token {
-  const certificates = certificatesIn(der)
+  const { certificates, attributes } = exactParts(der)
   const { contentType, content: signed } = AsnConvert.parse(der, ContentInfo)
   if (contentType !== id_signedData) throw bad('is not signed data')
   const { encapContentInfo, signerInfos } = AsnConvert.parse(signed, SignedData)
@@ -121,14 +123,15 @@ function readToken(der: Uint8Array): Token {
     content,
     info: readTstInfo(content),
     signer: signerInfos[0]!,
+    attributes,
     certificates: certificates.map(readCertificate),
   }
 }
 
 /** The signer's identifier is not signed, so the signed hash of its certificate decides. */
-function signerOf({ signer }: Token, known: readonly ReadCertificate[]): ReadCertificate | undefined {
-  const v2 = attribute(signer, ATTRIBUTES.signingCertificateV2)
-  const value = v2 ?? attribute(signer, ATTRIBUTES.signingCertificate)
+function signerOf({ attributes }: Token, known: readonly ReadCertificate[]): ReadCertificate | undefined {
+  const v2 = attribute(attributes, ATTRIBUTES.signingCertificateV2)
+  const value = v2 ?? attribute(attributes, ATTRIBUTES.signingCertificate)
   if (!value) throw bad('does not name the certificate of its signer')
   const { algorithm = SHA_256, hash } = readSigningCertificate(value)
   // SHA-1 only selects a certificate here, which must still verify the signature and lead to a root.
@@ -139,21 +142,19 @@ function signerOf({ signer }: Token, known: readonly ReadCertificate[]): ReadCer
 }
 
 /** Returns false for an algorithm that does not count. */
-function checkSignature({ signer, content }: Token, certificate: ReadCertificate): boolean {
+function checkSignature({ signer, attributes, content }: Token, certificate: ReadCertificate): boolean {
   const digest = DIGESTS[signer.digestAlgorithm.algorithm]
   const key = keyOf(certificate)
   const scheme = digest && key && schemeOf(signer, digest, key)
   if (!digest || !scheme) return false
   const [type, signedDigest] = [ATTRIBUTES.contentType, ATTRIBUTES.messageDigest].map((id) =>
-    attribute(signer, id),
+    attribute(attributes, id),
   )
   if (!type || readOid(type) !== TST_INFO) throw bad('is signed as other content')
   if (!signedDigest || !createHash(digest).update(content).digest().equals(readOctets(signedDigest)))
     throw bad('was changed after it was signed')
-  // RFC 5652 section 5.4: the attributes are signed with the tag of a SET.
-  const signed = Uint8Array.from(new Uint8Array(signer.signedAttrsRaw!)).fill(0x31, 0, 1)
   const { buffer, byteOffset, byteLength } = signer.signature
-  if (!verify(scheme.digest, signed, scheme.key, new Uint8Array(buffer, byteOffset, byteLength)))
+  if (!verify(scheme.digest, attributes.signed, scheme.key, new Uint8Array(buffer, byteOffset, byteLength)))
     throw bad('has an invalid signature')
   return true
 }
@@ -171,10 +172,10 @@ function schemeOf(
   return DIGESTS[hashAlgorithm.algorithm] === digest ? { digest, key: pss } : undefined
 }
 
-function attribute({ signedAttrs = [] }: SignerInfo, id: string): Uint8Array | undefined {
-  const values = signedAttrs.filter(({ attrType }) => attrType === id).flatMap(({ attrValues }) => attrValues)
-  if (values.length > 1) throw bad('has a signed attribute twice')
-  return values[0] && new Uint8Array(values[0])
+function attribute({ values }: SignedAttributes, id: string): Uint8Array | undefined {
+  const [first, second] = values.filter(([each]) => each === id)
+  if (second) throw bad('has a signed attribute twice')
+  return first?.[1]
 }
 
 function bad(why: string, cause?: unknown): ProofError {

@@ -39,7 +39,7 @@ export type StampedTime = Pick<ProvenTimeStamp, 'beforeMs' | 'authority' | 'trus
  */
 export type TokenCheck = (stamp: Stamp, imprint: Uint8Array) => StampedTime | { readonly reason: string }
 
-/** The time since which each key is compromised, in ms since 1970, by key id. */
+/** The time since which each key is compromised, in ms since 1970, by key id or by the name of a witness. */
 export type Compromised = ReadonlyMap<string, number>
 
 export interface Doubts {
@@ -72,6 +72,7 @@ export class Standing {
   readonly #doubts: Doubts
   #stamps: { readonly counting: readonly CountingStamp[]; readonly reasons: readonly string[] } | undefined
   #changes: Promise<readonly FollowedChange[]> | undefined
+  #cosigners: ReadonlySet<string | undefined> | undefined
   readonly #vouched = new Map<string, Promise<Vouched | undefined>>()
 
   constructor(suite: SignatureSuite, doubts: Doubts) {
@@ -97,8 +98,16 @@ export class Standing {
       renewed && readBundle(renewed),
       stamps,
     )
-    const signer = this.#signerGround(proves, read)
-    return { ...proves, stands: { ledger, ...(signer && { signer }) } }
+    const signers = signersOf(proven, read)
+    const signer = this.#signerGround(proves, signers)
+    this.#cosigners ??= cosignersOf([
+      read.policy,
+      ...((await this.#changes) ?? []).map(({ policy }) => policy),
+    ])
+    const unrelated = [...this.#doubts.compromised.keys()].filter(
+      (id) => !signers.includes(id) && !this.#cosigners!.has(id),
+    )
+    return { ...proves, stands: { ledger, ...(signer && { signer }), unrelated } }
   }
 
   async #describe(stamp: CountingStamp, proven: Proven, read: ReadBundle): Promise<ProvenTimeStamp> {
@@ -181,11 +190,8 @@ export class Standing {
   }
 
   /** Why the entry still counts, if a compromised key has signed it or has admitted its submitter. */
-  #signerGround(proven: Proven, { records }: ReadBundle): 'time-stamp' | 'cosigners' | undefined {
-    const record = records?.submitter && decodeEnvelope(records.submitter.leaf)
-    const admins =
-      record?.payloadType === PAYLOAD_TYPES.change ? record.signatures.map(({ keyid }) => keyid) : []
-    const [keyid] = [...proven.keyids, ...admins]
+  #signerGround(proven: Proven, signers: readonly string[]): 'time-stamp' | 'cosigners' | undefined {
+    const [keyid] = signers
       .filter((each) => this.#doubts.compromised.has(each))
       .sort((a, b) => this.#since(a) - this.#since(b))
     if (keyid === undefined) return undefined
@@ -200,8 +206,8 @@ export class Standing {
     throw new ProofError('compromised-key', message, { keyid })
   }
 
-  #since(keyid: string | undefined): number {
-    return this.#doubts.compromised.get(keyid ?? '') ?? Number.POSITIVE_INFINITY
+  #since(key: string | undefined): number {
+    return this.#doubts.compromised.get(key ?? '') ?? Number.POSITIVE_INFINITY
   }
 
   /** Verifies a certificate that is known to have existed at `knownMs`, under the policy for its size. */
@@ -244,7 +250,8 @@ export class Standing {
       throw error
     })
     if (!given) return undefined
-    const isLost = ({ key }: { readonly key: VerifierKey }) => this.#since(cosignerKeyId(key)) < knownMs
+    const isLost = ({ key, name }: { readonly key: VerifierKey; readonly name?: string }) =>
+      Math.min(this.#since(cosignerKeyId(key)), this.#since(name)) < knownMs
     const lost = new Set(policy.witnesses.filter(isLost).map(({ name }) => name))
     const cosigners = given.cosigners.filter(({ name }) => !lost.has(name))
     // Without a quorum of cosigners, any one key of the log makes a certificate.
@@ -254,8 +261,23 @@ export class Standing {
   }
 }
 
+/** The ids of the keys that have signed the entry, or the change that added its submitter. Genesis is older than any compromise. */
+function signersOf({ keyids }: Proven, { records }: ReadBundle): readonly string[] {
+  const record = records?.submitter && decodeEnvelope(records.submitter.leaf)
+  const admins = record?.payloadType === PAYLOAD_TYPES.change ? record.signatures : []
+  return [...keyids, ...admins.map(({ keyid }) => keyid)]
+}
+
+/** Their key ids and names. */
+function cosignersOf(policies: readonly Policy[]): ReadonlySet<string | undefined> {
+  const ids = policies.flatMap(({ logs, witnesses }) =>
+    [...logs, ...witnesses].map(({ key }) => cosignerKeyId(key)),
+  )
+  return new Set([...ids, ...policies.flatMap(({ witnesses }) => witnesses.map(({ name }) => name))])
+}
+
 /** Throws ProofError unless the anchor's stamp is of a tree that is consistent with `tree`. Does not read the token. */
-export function verifyStampedTree(anchor: Anchor, { certificate }: Stamp, tree: Checkpoint): void {
+function verifyStampedTree(anchor: Anchor, { certificate }: Stamp, tree: Checkpoint): void {
   const { origin, size, root } = certifiedTree(certificate)
   if (origin !== tree.origin || size !== anchor.size || !equalBytes(root, anchor.root))
     throw new ProofError('bad-consistency', 'A time stamp in it is of another ledger or another tree.')

@@ -1,7 +1,7 @@
 /**
  * The light client: verifies a bundle with nothing but its bytes and a trusted policy. Runs unchanged in browsers.
  */
-import { toHex } from '../bytes.ts'
+import { equalBytes, toHex } from '../bytes.ts'
 import type { PublicKey, SignatureSuite } from '../crypto/suite.ts'
 import { errorCode, errorMessage, FormatError, ProofError, RefusedError } from '../errors.ts'
 import { formatInstant } from '../json.ts'
@@ -17,6 +17,7 @@ import {
   withPossibleTimes,
 } from '../notes/certificate.ts'
 import type { Checkpoint } from '../notes/checkpoint.ts'
+import type { Policy } from '../notes/policy.ts'
 import {
   BUNDLE_PARTS,
   type Bundle,
@@ -95,6 +96,8 @@ export interface Proven {
     readonly ledger: 'saved-checkpoint' | 'other-keys' | 'time-stamp'
     /** If a compromised key signed the entry or its submitter's record: what shows that the entry is older. */
     readonly signer?: 'time-stamp' | 'cosigners'
+    /** The ids of the named keys that are neither in the policy nor signers of these two. They may be misspelled. */
+    readonly unrelated: readonly string[]
   }
 }
 
@@ -248,7 +251,7 @@ async function prove(
   const { policy: trusted, proof, size, records, updates } = read
   enter('certificate')
   const sequence = policySequence(trusted)
-  const followed = await followChanges(suite, trusted, due(sequence, updates, size)).catch(
+  const followed = await followOnce(suite, bundle.policy, trusted, due(sequence, updates, size)).catch(
     (error: unknown) => {
       throw ofPart(errorCode(error) === 'bad-policy' ? 'policy' : 'updates', error)
     },
@@ -273,6 +276,38 @@ async function prove(
     ...(sequence !== undefined && { policySequence: sequence }),
     changes: followed.map(provenChange),
   }
+}
+
+interface Followed {
+  readonly suite: SignatureSuite
+  readonly policy: Uint8Array
+  readonly updates: readonly PolicyUpdate[]
+  readonly changes: readonly FollowedChange[]
+}
+
+/** By the first update. The bundles of a proof set share their updates, and a long chain takes seconds. */
+const lastFollowed = new WeakMap<PolicyUpdate, Followed>()
+
+/** @param text the file of `trusted` */
+async function followOnce(
+  suite: SignatureSuite,
+  text: Uint8Array,
+  trusted: Policy,
+  updates: readonly PolicyUpdate[],
+): Promise<readonly FollowedChange[]> {
+  const [first] = updates
+  if (!first) return []
+  const last = lastFollowed.get(first)
+  const isSame =
+    last?.suite === suite &&
+    equalBytes(last.policy, text) &&
+    last.updates.length === updates.length &&
+    last.updates.every((update, i) => update === updates[i])
+  if (isSame) return last.changes
+  const policy = Uint8Array.from(text)
+  const changes = await followChanges(suite, trusted, updates)
+  lastFollowed.set(first, { suite, policy, updates, changes })
+  return changes
 }
 
 type PlacedEntry = ReturnType<typeof readLeaf> & { readonly hash: Uint8Array }

@@ -65,6 +65,11 @@ describe('a ledger whose admins let old entries go', function () {
 
     await rejects(cluster.call('alpha', 'entry.get', { id: old }), { code: 'pruned' })
     equal((await qat(['verify', proof, '--policy', policy])).code, 0)
+    const renewed = join(cluster.dir, 'renewed')
+    equal((await qat(['prove', '--renew', proof, '--out', renewed, ...rpc])).code, 0)
+    const [was, is] = (await qat(['verify', proof, renewed, '--policy', policy, '--json'])).json()
+    deepEqual([is!.ok, is!.id], [true, old])
+    ok(Number(is!.size) > Number(was!.size))
     const repeated = envelopeJson(await signedEvent(cluster.submitter, { id: `old-${ENTRIES / 2}` }))
     const again = await cluster.call<EntryView>('bravo', 'entry.submit', { entry: repeated, wait: 'final' })
     equal(again.id, old)

@@ -1,5 +1,6 @@
 /** `qat ledger evidence`: lists and verifies evidence against validators. Works offline. */
 
+import { existsSync } from 'node:fs'
 import { access } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Command } from 'commander'
@@ -18,7 +19,7 @@ import { evidenceFromEntry, evidenceHash } from '../../../src/ledger/evidence-ev
 import { type Genesis, readGenesis } from '../../../src/ledger/genesis.ts'
 import type { Membership } from '../../../src/ledger/membership.ts'
 import { BUNDLE_FILES } from '../../../src/light/bundle.ts'
-import { decodePolicyUpdates, followMemberships } from '../../../src/light/updates.ts'
+import { decodePolicyUpdates, followMemberships, type PolicyUpdate } from '../../../src/light/updates.ts'
 import { BLOCK_BYTES_MAX, POLICY_BYTES_MAX, POLICY_UPDATES_BYTES_MAX } from '../../../src/limits.ts'
 import { parsePolicy } from '../../../src/notes/policy.ts'
 import { opensslSuite } from '../../crypto/openssl.ts'
@@ -158,8 +159,12 @@ async function readReference({ policy, genesis, updates }: VerifyOptions): Promi
 
 /** The membership of genesis, and that after each change in the file. */
 async function membersSince(genesis: Genesis, path: string): Promise<Membership[]> {
-  const bytes = await readInput(path, POLICY_UPDATES_BYTES_MAX)
-  const updates = inFile(path, () => decodePolicyUpdates(bytes), 'updates')
+  const updates: PolicyUpdate[] = []
+  // A long chain continues in numbered files.
+  for (let file = path, next = 2; file === path || existsSync(file); file = `${path}.${next++}`) {
+    const bytes = await readInput(file, POLICY_UPDATES_BYTES_MAX)
+    updates.push(...inFile(file, () => decodePolicyUpdates(bytes), 'updates'))
+  }
   return followMemberships(opensslSuite, genesis, updates).catch((cause: unknown) => {
     const message = `The changes in ${path} are invalid. ${errorMessage(cause)}`
     throw new OperationError('verification-failed', message, { step: errorCode(cause) }, { cause })

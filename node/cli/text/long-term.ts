@@ -65,6 +65,10 @@ export function longTermText(all: readonly Proven[], hasTimeStamp: boolean): Lon
   } else if (hasTimeStamp) facts.push(['Time stamp', 'not verified: give --tsa-roots'])
   const grounds = all.flatMap(({ stands }) => (stands ? standsText(stands) : []))
   for (const ground of new Set(grounds)) facts.push(['Still valid', ground])
+  for (const keyid of all[0]!.stands?.unrelated ?? []) {
+    if (all.every(({ stands }) => stands!.unrelated.includes(keyid)))
+      facts.push(['Not used', `the proof does not rest on the key ${keyid}`])
+  }
   return { facts, proves, open }
 }
 
