@@ -320,7 +320,12 @@ export const SUITES: readonly Suite[] = [
   {
     name: 'completeness',
     tests: long('completeness'),
-    paths: ['node/features/completeness/**', 'node/ledger/epochs/**', 'src/ledger/epoch*.ts'],
+    paths: [
+      '{node/client,src/light}/complete*',
+      'node/features/completeness/**',
+      'node/ledger/epochs/**',
+      'src/ledger/epoch*.ts',
+    ],
     seconds: 120,
   },
   {

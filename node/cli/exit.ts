@@ -18,6 +18,8 @@ export const EXIT = {
   untrusted: 6,
   /** The node answers, but entries do not become final at present. */
   notFinal: 7,
+  /** A proof of completeness has the whole list, but does not show all its entries. */
+  notShown: 8,
   /** A bug in qat (EX_SOFTWARE of sysexits.h). */
   internal: 70,
 } as const
@@ -59,6 +61,7 @@ const MEANINGS = {
   [EXIT.file]: 'a file is missing, unreadable, unwritable or invalid; the message names it',
   [EXIT.untrusted]: 'undecided: a trust policy, a known key or a correct clock is missing',
   [EXIT.notFinal]: 'the node responds, but cannot finalize entries now; see "qat status"',
+  [EXIT.notShown]: 'a list is proved complete, but some of its entries are not shown',
   [EXIT.internal]: 'a bug in qat',
 }
 

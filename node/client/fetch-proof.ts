@@ -1,9 +1,11 @@
 /** Fetches the files of a proof from one node. The caller verifies them. */
+
 import { utf8 } from '../../src/bytes.ts'
 import type { SignatureSuite } from '../../src/crypto/suite.ts'
 import { isSendersFault } from '../../src/errors.ts'
 import { type Json, object } from '../../src/json.ts'
 import { BUNDLE_FILES, BUNDLE_PARTS, bundleFromTexts } from '../../src/light/bundle.ts'
+import { COMPLETE_FILE, encodeCompleteFile } from '../../src/light/complete-file.ts'
 import { type ProofFiles, SET_FILE } from '../../src/light/handed-proof.ts'
 import { policySequence } from '../../src/light/next-policy.ts'
 import { withOneLog } from '../../src/light/one-log.ts'
@@ -16,6 +18,8 @@ import { parseTlogProof } from '../../src/notes/tlog-proof.ts'
 import { agree, checkProven, WrongAnswer } from '../api/answers.ts'
 import type { EntryView } from '../api/results.ts'
 import { OperationError } from '../platform/operation-error.ts'
+import { callsOf, waitForEpoch } from './complete-calls.ts'
+import { type CompleteSelection, selectComplete } from './complete-entries.ts'
 import { type Anchoring, withAnchors } from './fetch-anchors.ts'
 import { followUpdates } from './policy-changes.ts'
 import { collectProofs } from './proof-collector.ts'
@@ -24,8 +28,8 @@ import { renewProof } from './renew-proof.ts'
 import { bundleTexts, readReply } from './replies.ts'
 import { ask, type Target } from './rpc.ts'
 
-/** Entries of the ledger, or those of an older proof. */
-export type ProofRequest = Selection | { readonly renew: ProofFiles }
+/** Entries of the ledger, all that answer a question, or those of an older proof. */
+export type ProofRequest = Selection | CompleteSelection | { readonly renew: ProofFiles }
 
 export interface Proving extends Anchoring {
   readonly suite: SignatureSuite
@@ -46,7 +50,11 @@ export interface FetchedProof {
 }
 
 export async function fetchProof(node: Target, request: ProofRequest, how: Proving): Promise<FetchedProof> {
-  const proof = await ('renew' in request ? renewed(node, request.renew, how) : selected(node, request, how))
+  const proof = await ('renew' in request
+    ? renewed(node, request.renew, how)
+    : 'complete' in request
+      ? complete(node, request, how)
+      : selected(node, request, how))
   return { ...proof, files: await finishProof(node, proof.files, how) }
 }
 
@@ -79,6 +87,18 @@ async function selected(node: Target, selection: Selection, how: Proving): Promi
   const entries = how.at ? before(how.at.size, found, selection) : found
   const files =
     entries.length === 1 ? await bundleOf(entries[0]!, node, how) : await setOf(entries, node, how, endMs)
+  return proofOf(entries, files)
+}
+
+async function complete(node: Target, selection: CompleteSelection, how: Proving): Promise<FetchedProof> {
+  const endMs = performance.now() + how.timeoutMs
+  const { file, entries } = await selectComplete(callsOf(node), selection, waitForEpoch(node, endMs))
+  // The wait for the epoch may have used up the time.
+  const files = await setOf(entries, node, how, performance.now() + how.timeoutMs)
+  return proofOf(entries, { ...files, [COMPLETE_FILE]: encodeCompleteFile(file) })
+}
+
+function proofOf(entries: readonly EntryView[], files: ProofFiles): FetchedProof {
   const shown = new Map(entries.map((view) => [view.id, view]))
   if (shown.size < entries.length) throw new WrongAnswer('It shows one entry at two indexes.')
   const confirm = (proven: Proven): void => {

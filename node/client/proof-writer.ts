@@ -12,7 +12,7 @@ import { isAbsent, reasonOf } from '../platform/files.ts'
 import { OperationError } from '../platform/operation-error.ts'
 import { readProof } from './proof-input.ts'
 import { fillProofPage } from './proof-page.ts'
-import { checkReceived, type Verifying } from './verify-proof.ts'
+import { checkReceived, type VerifiedLeaves, type Verifying } from './verify-proof.ts'
 
 /** The form of a proof follows from its file name. */
 export function formOf(path: string): 'folder' | 'zip' | 'html' {
@@ -21,7 +21,7 @@ export function formOf(path: string): 'folder' | 'zip' | 'html' {
 
 /**
  * Writes the proof of the entries `ids`, reads it back, and verifies it with its own policy and with `trusted`, if
- * given. Returns the result for the last entry. If it throws OperationError `file` or `verification-failed`, it leaves no
+ * given. If it throws OperationError `file` or `verification-failed`, it leaves no
  * file.
  * @param onProven gets each verified entry, and throws if it is not what the caller has asked for
  * @param renew for the verification with `trusted`
@@ -33,7 +33,7 @@ export async function writeProof(
   trusted?: Uint8Array,
   onProven?: (proven: Proven) => void,
   renew?: Verifying['renew'],
-): Promise<Proven> {
+): Promise<VerifiedLeaves> {
   const draft = draftOf(path)
   const parent = dirname(draft)
   try {
@@ -42,11 +42,11 @@ export async function writeProof(
       await mkdir(draft)
       for (const [name, bytes] of Object.entries(files)) await writeDurably(join(draft, name), bytes)
     } else await writeDurably(draft, await fileOf(path, files))
-    const proven = await check(draft, ids, files[BUNDLE_FILES.policy]!, onProven)
+    const verified = await check(draft, ids, files[BUNDLE_FILES.policy]!, onProven)
     if (trusted) await check(draft, ids, trusted, undefined, renew)
     await rename(draft, path)
     await syncFolder(parent)
-    return proven
+    return verified
   } catch (cause) {
     await rm(draft, { recursive: true, force: true })
     if (!(cause instanceof Error && 'syscall' in cause)) throw cause
@@ -66,9 +66,10 @@ async function check(
   policy: Uint8Array,
   onProven?: (proven: Proven) => void,
   renew?: Verifying['renew'],
-): Promise<Proven> {
-  const how = { suite: opensslSuite, ...(renew && { renew }) }
-  return checkReceived((await readProof(draft)).bundles(policy), ids, how, onProven)
+): Promise<VerifiedLeaves> {
+  const { bundles, complete } = await readProof(draft)
+  const how = { suite: opensslSuite, complete, ...(renew && { renew }) }
+  return checkReceived(bundles(policy), ids, how, onProven)
 }
 
 /** Throws OperationError `file` if `path` exists. Call it before the proof is collected, which can take minutes. */

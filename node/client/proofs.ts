@@ -1,8 +1,11 @@
 /** `prove` and `verify` of the client. */
+
 import { utf8 } from '../../src/bytes.ts'
 import { isSendersFault } from '../../src/errors.ts'
 import { readSavedCheckpoint } from '../../src/light/anchors.ts'
 import { BUNDLE_FILES, type Bundle } from '../../src/light/bundle.ts'
+import type { ProvenComplete } from '../../src/light/complete.ts'
+import { COMPLETE_FILE, type CompleteFile, decodeCompleteFile } from '../../src/light/complete-file.ts'
 import {
   HANDED_BYTES_MAX,
   type ProofFiles,
@@ -13,6 +16,7 @@ import type { Refusal } from '../../src/light/verify.ts'
 import { NO_POLICY } from '../../src/light/verify-saved.ts'
 import { parsePolicy } from '../../src/notes/policy.ts'
 import { OperationError } from '../platform/operation-error.ts'
+import { askedOf, checkAnswered, completeListOf } from './complete-asked.ts'
 import { eventsInEnvelope } from './envelope-events.ts'
 import { fetchProof, type ProofRequest } from './fetch-proof.ts'
 import { type Knowledge, longTermOf, UNCONFIRMED } from './long-term.ts'
@@ -21,7 +25,7 @@ import { atOneNode } from './one-node.ts'
 import type { Proof, ProofSubject, ProveOptions, VerifiedProof, VerifyOptions } from './reader-types.ts'
 import { nameOf, paramsOf } from './reads.ts'
 import { needPolicy, type Session, targetOf } from './session.ts'
-import { checkReceived, codeOf, verifyEntries } from './verify-proof.ts'
+import { checkReceived, codeOf, verifyProof } from './verify-proof.ts'
 
 const PROVE_MS = 60_000
 
@@ -38,19 +42,26 @@ export async function prove(
   const { timeoutMs = PROVE_MS, timeStamp } = options
   const how = { suite, timeoutMs, at, timeStamp, trusted: policy && parsePolicy(policy.text) }
   const { files, ids, confirm } = await atOneNode(target, (node) => fetchProof(node, selection, how))
-  const checking = { suite, signal: target.signal }
-  await checkReceived(bundlesIn(files, files[BUNDLE_FILES.policy]!), ids, checking, confirm)
+  const checking = { suite, signal: target.signal, complete: completeIn(files) }
+  const { complete } = await checkReceived(
+    bundlesIn(files, files[BUNDLE_FILES.policy]!),
+    ids,
+    checking,
+    confirm,
+  )
   if (policy) await checkReceived(bundlesIn(files, utf8(policy.text)), ids, checking)
   else {
     const message = 'The proof is consistent, but was not verified with a policy that you trust.'
     notify(target, { code: 'not-verified', level: 'warning', message })
   }
-  return { ids, files }
+  return { ids, files, ...(complete && { complete: completeListOf(complete) }) }
 }
 
 async function requestOf(subject: ProofSubject, session: Session): Promise<ProofRequest> {
   if (typeof subject === 'object' && 'renew' in subject)
     return { renew: await filesOf(subject.renew, session) }
+  if (typeof subject === 'object' && 'complete' in subject)
+    return { complete: askedOf(subject.complete), isListOnly: subject.listOnly === true }
   if (typeof subject === 'object' && 'blocks' in subject) return subject
   if (typeof subject === 'object' && 'search' in subject) return { query: paramsOf(subject.search) }
   const names = [subject].flat().map(nameOf)
@@ -64,18 +75,37 @@ export async function verify(
   options: VerifyOptions = {},
 ): Promise<VerifiedProof> {
   const { platform } = session
+  const asked = options.complete && askedOf(options.complete)
   const knowledge = await knowledgeOf(options, session)
   const policy = knowledge.checkpoint ? undefined : utf8(needPolicy(session).text)
   const { signal } = targetOf(session, options)
   const files = await filesOf(proof, session)
   const longTerm = usable(() => longTermOf(knowledge, files, policy))
   const how = { suite: await platform.suite(), keys: options.keys, signal, longTerm, refuse }
-  const entries = (await verifyEntries(bundlesIn(files, policy ?? NO_POLICY), how)).map(
-    ({ proven, envelope }) => {
-      return { id: proven.leafHash, index: proven.index, events: eventsInEnvelope(envelope), proven }
-    },
-  )
-  return { entries: [entries[0]!, ...entries.slice(1)] }
+  const { leaves, complete } = await verifyProof(bundlesIn(files, policy ?? NO_POLICY), {
+    ...how,
+    complete: completeIn(files),
+  })
+  if (asked) checkAnswered(asked, complete)
+  if (asked && !options.listOnly) checkAllShown(complete!)
+  const entries = leaves.map(({ proven, envelope }) => {
+    return { id: proven.leafHash, index: proven.index, events: eventsInEnvelope(envelope), proven }
+  })
+  return {
+    entries: [entries[0]!, ...entries.slice(1)],
+    ...(complete && { complete: completeListOf(complete) }),
+  }
+}
+
+function completeIn(files: ProofFiles): CompleteFile | undefined {
+  const bytes = files[COMPLETE_FILE]
+  return bytes && usable(() => decodeCompleteFile(bytes))
+}
+
+function checkAllShown({ list, notShown }: ProvenComplete): void {
+  if (notShown.length === 0) return
+  const message = `The list is complete, but the proof does not show ${notShown.length} of its ${list.length} entries. To accept that, set listOnly.`
+  throw new OperationError('not-judged', message, { step: 'not-shown', notShown })
 }
 
 async function knowledgeOf(

@@ -1,6 +1,8 @@
 /** The public types of the reading half. Their comments are the text of docs/reference/client.md. */
+
 import type { PublicKey } from '../../src/crypto/suite.ts'
 import type { Json, JsonObject } from '../../src/json.ts'
+import type { Question } from '../../src/light/complete-question.ts'
 import type { Proven } from '../../src/light/verify.ts'
 import type { Methods } from '../api/method-table.ts'
 import type { Reporter } from '../api/reporter.ts'
@@ -15,7 +17,7 @@ export interface LedgerReader {
   get(entry: string | number, options?: GetOptions): Promise<LedgerEntry>
   /**
    * Lists the entries of which at least one event matches, page by page. A node can leave entries out unnoticed, even with
-   * a policy: `verified.events` is complete.
+   * a policy: `verified.events` and `prove({ complete })` are complete.
    */
   query(query?: Query, options?: GetOptions): AsyncGenerator<OrderedEntry, void>
   /**
@@ -136,9 +138,41 @@ export interface WatchFilter extends Filter {
   readonly since?: number | undefined
 }
 
+/** Selects the entries that meet all conditions. It needs at least one of `source`, `type`, `subject` and `submitter`. */
+export interface CompleteQuestion {
+  /** Patterns, in which `*` stands for any text. */
+  readonly source?: string | undefined
+  readonly type?: string | undefined
+  /** The exact subject. */
+  readonly subject?: string | undefined
+  /** The name of the member that has signed the entry. */
+  readonly submitter?: string | undefined
+  /** Recorded at this time or later. The default is the beginning. */
+  readonly from?: string | Date | undefined
+  /** Recorded at this time or earlier. By default, `prove` ends now, and `verify` accepts the end that the proof has. */
+  readonly to?: string | Date | undefined
+}
+
+/** What a proof of completeness shows. Times are in RFC 3339, and the period includes both ends. */
+export interface CompleteList {
+  /** The sender chose these, and the period. An entry is listed if it answers one of them. */
+  readonly questions: readonly Question[]
+  readonly from: string
+  readonly to: string
+  /** All such entries of the period. */
+  readonly list: readonly { readonly index: number; readonly recorded: string }[]
+  /** The indexes of listed entries that are not in the proof: they were pruned, or the sender left them out. */
+  readonly notShown: readonly number[]
+  /** How many events of the shown entries answer a question, and how many only share a batch with them. */
+  readonly events: number
+  readonly otherEvents: number
+  /** When the ledger recorded the validators' signatures on the index of this period. */
+  readonly indexSigned: string
+}
+
 /**
- * Entries by their ids or indexes, the final entries that match a search, or everything in a range of blocks. Only the
- * proof of blocks shows that nothing is missing.
+ * Entries by their ids or indexes, the final entries that match a search, everything in a range of blocks, or the complete
+ * answer to a question. Only the last two show that nothing is missing.
  */
 export type ProofSubject =
   | string
@@ -146,6 +180,8 @@ export type ProofSubject =
   | readonly (string | number)[]
   | { readonly search: Search }
   | { readonly blocks: readonly [first: number, last: number] }
+  /** It needs the right to read everything. With `listOnly`, the proof has the list, but not its entries. */
+  | { readonly complete: CompleteQuestion; readonly listOnly?: boolean | undefined }
   /** The entries of an older proof, also pruned ones: its files, or the bytes of an archive or a page. */
   | { readonly renew: Pick<Proof, 'files'> | Uint8Array }
 
@@ -163,11 +199,17 @@ export interface Proof {
   readonly ids: readonly string[]
   /** By name. In a directory, they are a proof for `qat verify`. */
   readonly files: Readonly<Record<string, Uint8Array>>
+  /** For a proof of completeness. */
+  readonly complete?: CompleteList
 }
 
 export interface VerifyOptions extends CallOptions {
   /** Accepts only entries that one of these public keys has signed. */
   readonly keys?: readonly PublicKey[] | undefined
+  /** Requires a proof of completeness that answers exactly this question, and shows all listed entries. */
+  readonly complete?: CompleteQuestion | undefined
+  /** With `complete`: accepts listed entries that the proof does not show. Otherwise they throw `not-judged`. */
+  readonly listOnly?: boolean | undefined
   /** The text of a checkpoint that you have saved. It replaces the policy, and no validator's key is trusted. */
   readonly checkpoint?: string | undefined
   /** Requires a time stamp by an authority under these root certificates, in PEM. Not available in browsers. */
@@ -182,6 +224,8 @@ export interface VerifyOptions extends CallOptions {
 export interface VerifiedProof {
   /** At least one. Check that these are the entries that you expect. */
   readonly entries: readonly [ProvenEntry, ...ProvenEntry[]]
+  /** For a proof of completeness. One of `entries` is then the validators' epoch leaf, which has no events. */
+  readonly complete?: CompleteList
 }
 
 export interface ProvenEntry {

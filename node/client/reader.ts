@@ -21,6 +21,7 @@ import {
 import { timestampMs } from '../platform/timestamp-ms.ts'
 import { checkArguments, SIGNAL, TIMEOUT } from './arguments.ts'
 import type {
+  CompleteQuestion,
   EventFilter,
   Filter,
   LedgerReader,
@@ -60,8 +61,16 @@ const BLOCKS = is(
   'two heights in order, such as [100, 110]',
   (value) => !listOf(COUNT)(value, '') && Array.isArray(value) && value.length === 2 && value[0] <= value[1],
 )
+const COMPLETE = searchOf({
+  ...FILTER,
+  submitter: optional(STRING),
+  from: TIME,
+  to: TIME,
+} satisfies Shapes<CompleteQuestion>)
 const SUBJECT: Shape = (value, name) => {
   if (OBJECT(value, name) !== undefined) return oneOrMany(ENTRY)(value, name)
+  if ('complete' in (value as object))
+    return only({ complete: COMPLETE, listOnly: optional(BOOLEAN) })(value, name)
   if ('renew' in (value as object)) return only({ renew: PROOF })(value, name)
   return only('blocks' in (value as object) ? { blocks: BLOCKS } : { search: searchOf(SEARCH) })(value, name)
 }
@@ -77,13 +86,15 @@ const PROVING = options({ timeoutMs: TIMEOUT, at: optional(STRING), timeStamp: o
 const DATE = is('a valid Date', (value) => value instanceof Date && !Number.isNaN(value.getTime()))
 const VERIFYING = options({
   keys: KEYS,
+  complete: optional(COMPLETE),
+  listOnly: optional(BOOLEAN),
   checkpoint: optional(STRING),
   tsaRoots: optional(STRING),
   compromised: optional(listOf(only({ key: STRING, since: DATE }))),
 })
 
 /** A reversed range is refused, because its empty result would look as if nothing had happened. */
-function searchOf(members: Shapes<Search>): Shape {
+function searchOf(members: Readonly<Record<string, Shape>>): Shape {
   const msOf = (time: string | Date) => (typeof time === 'string' ? timestampMs(time) : time.getTime())
   return (value, name) => {
     const reversed = (from: 'from' | 'eventFrom', to: 'to' | 'eventTo') => {

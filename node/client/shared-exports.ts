@@ -12,6 +12,8 @@ export type { Notice } from './notice.ts'
 export type {
   AuditEvent,
   CallArguments,
+  CompleteList,
+  CompleteQuestion,
   EventFilter,
   Filter,
   GetOptions,

@@ -17,7 +17,7 @@ import { cleanPolicyBytes } from '../platform/policy-file.ts'
 import { type Knowledge, longTermOf, UNCONFIRMED } from './long-term.ts'
 import { pinnedPolicyOf } from './pinned-policies.ts'
 import { renewedBundle, treeDirectory } from './policy-tree.ts'
-import { codeOf, type ProvenLeaf, verifyEntries } from './verify-proof.ts'
+import { codeOf, type VerifiedLeaves, verifyProof } from './verify-proof.ts'
 
 export interface Trusting {
   /** The file of a trusted policy. */
@@ -39,7 +39,7 @@ export async function verifyHanded(
   input: string,
   handed: HandedProof,
   trusting: Trusting,
-): Promise<{ readonly policy: ChosenPolicy; readonly leaves: readonly ProvenLeaf[] }> {
+): Promise<VerifiedLeaves & { readonly policy: ChosenPolicy }> {
   const { checkpoint, tsaRoots, knowledge = {} } = trusting
   for (const path of [checkpoint, tsaRoots]) if (path !== undefined) await refuseInside(input, path)
   const policy =
@@ -47,9 +47,10 @@ export async function verifyHanded(
       ? await choosePolicy(input, handed, trusting)
       : { bytes: NO_POLICY, path: checkpoint, isTrusted: true, isBundled: false }
   const nameOf = (part: keyof Bundle) => (part === 'policy' ? policy.path : handed.nameOf(part))
-  const leaves = await verifyEntries(bundlesIn(input, handed, policy.bytes), {
+  const { leaves, complete } = await verifyProof(bundlesIn(input, handed, policy.bytes), {
     suite: verifierSuite(),
     keys: trusting.keys,
+    complete: handed.complete,
     longTerm: readLongTerm(input, () =>
       longTermOf(knowledge, handed.files, checkpoint === undefined ? policy.bytes : undefined),
     ),
@@ -64,7 +65,7 @@ export async function verifyHanded(
       : `the policy ${policy.path} is not trusted, because it is in the directory of the proof.`
     throw notTrusted(input, `The proof is consistent, but ${why}`, leaves[0]!.proven.origin)
   }
-  return { policy, leaves }
+  return { policy, leaves, complete }
 }
 
 /** What the sender of a proof has supplied cannot vouch for it. */

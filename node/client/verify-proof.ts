@@ -1,8 +1,13 @@
 /** Verifies every entry of a proof, offline. The library and the commands reach their verdicts here. */
+
 import { rememberingSuite } from '../../src/crypto/remember.ts'
 import type { PublicKey, SignatureSuite } from '../../src/crypto/suite.ts'
+import { errorCode, errorMessage } from '../../src/errors.ts'
 import { decodeEnvelope, type Envelope } from '../../src/ledger/dsse.ts'
+import { PAYLOAD_TYPES } from '../../src/ledger/payload-types.ts'
 import type { Bundle } from '../../src/light/bundle.ts'
+import { type ProvenComplete, verifyComplete } from '../../src/light/complete.ts'
+import type { CompleteFile } from '../../src/light/complete-file.ts'
 import { Standing } from '../../src/light/standing.ts'
 import { judge, type Proven, type Refusal, verifyBundle } from '../../src/light/verify.ts'
 import { verifyWithCheckpoint } from '../../src/light/verify-saved.ts'
@@ -24,8 +29,32 @@ export interface Verifying {
   /** Moves a bundle that the policy cannot decide to a later certificate, if it can. */
   readonly renew?: (bundle: Bundle) => Promise<Bundle | undefined>
   readonly longTerm?: LongTerm | undefined
+  /** `HandedProof.complete`. */
+  readonly complete?: CompleteFile | undefined
   /** Returns the error for the first bundle that is not verified. */
   readonly refuse: (refusal: Refusal) => unknown
+}
+
+export interface VerifiedLeaves {
+  readonly leaves: readonly ProvenLeaf[]
+  /** What a proof of completeness proves beyond its entries. */
+  readonly complete: ProvenComplete | undefined
+}
+
+/** Like `verifyEntries`, and also verifies the list of a proof of completeness. */
+export async function verifyProof(bundles: Iterable<Bundle>, how: Verifying): Promise<VerifiedLeaves> {
+  const leaves = await verifyEntries(bundles, how)
+  const shown = leaves.map(({ proven, envelope }) => ({ proven, payload: envelope.payload }))
+  try {
+    return { leaves, complete: how.complete && verifyComplete(how.complete, shown) }
+  } catch (error) {
+    throw await how.refuse({
+      ok: false,
+      code: errorCode(error),
+      reason: errorMessage(error),
+      failedAt: 'records',
+    })
+  }
 }
 
 /**
@@ -34,14 +63,16 @@ export interface Verifying {
  */
 export async function verifyEntries(
   bundles: Iterable<Bundle>,
-  { suite: plain, keys, signal, renew, longTerm, refuse }: Verifying,
+  { suite: plain, keys, signal, renew, longTerm, complete, refuse }: Verifying,
 ): Promise<ProvenLeaf[]> {
   const suite = rememberingSuite(plain)
   const standing = longTerm && new Standing(suite, { ...longTerm, now: Date.now() })
   const verified: ProvenLeaf[] = []
   for (const bundle of bundles) {
     signal?.throwIfAborted()
-    const options = { now: Date.now(), ...(keys && { keys, requireKnownKey: true }) }
+    // The epoch leaf only supports the list, and validators sign it.
+    const needsKey = keys && !(complete && decodeEnvelope(bundle.entry).payloadType === PAYLOAD_TYPES.epoch)
+    const options = { now: Date.now(), ...(needsKey && { keys, requireKnownKey: true }) }
     const first = await (longTerm?.checkpoint
       ? verifyWithCheckpoint(suite, bundle, longTerm.checkpoint, longTerm.anchors, options)
       : verifyBundle(suite, bundle, options))
@@ -79,7 +110,7 @@ export function codeOf({
 }
 
 /**
- * Verifies a proof that a node has sent for the entries `ids`. Returns the result for the last entry. Throws
+ * Verifies a proof that a node has sent for the entries `ids`. Throws
  * OperationError `verification-failed`.
  * @param onProven gets each verified entry, and throws if it is not what the caller has asked for
  */
@@ -88,15 +119,15 @@ export async function checkReceived(
   ids: readonly string[],
   how: Omit<Verifying, 'refuse' | 'keys'>,
   onProven?: (proven: Proven) => void,
-): Promise<Proven> {
-  const leaves = await verifyEntries(bundles, { ...how, refuse: ({ reason }) => unverified(reason) })
+): Promise<VerifiedLeaves> {
+  const verified = await verifyProof(bundles, { ...how, refuse: ({ reason }) => unverified(reason) })
   const left = new Set(ids)
-  for (const { proven } of leaves) {
+  for (const { proven } of verified.leaves) {
     onProven?.(proven)
     left.delete(proven.leafHash)
   }
   if (left.size > 0) throw unverified('It does not prove all requested entries.')
-  return leaves.at(-1)!.proven
+  return verified
 }
 
 function unverified(why: string): OperationError {

@@ -14,7 +14,7 @@ import {
   parseCanonicalJson,
 } from '../json.ts'
 import { type EpochRecord, epochRecordFromJson, epochRecordToJson } from '../ledger/epoch-record.ts'
-import { ROW_KEY_BYTES_MAX } from '../ledger/epoch-rows.ts'
+import { POSTING_BYTES, ROW_KEY_BYTES_MAX } from '../ledger/epoch-rows.ts'
 import { HASH_BYTES, PROOF_SET_BYTES_MAX } from '../limits.ts'
 import { QUESTIONS_MAX, type Question, questionFromJson } from './complete-question.ts'
 
@@ -99,9 +99,10 @@ function rowFromJson(value: Json): GivenRow {
   const hasPostings = Object.hasOwn(object(value, 'A row'), 'postings')
   const row = fields(value, 'A row', ['at', 'key', hasPostings ? 'postings' : 'digest'])
   const [at, key] = [count(row.at, '"at"'), bytesIn(row.key, '"key"', 1, ROW_KEY_BYTES_MAX)]
-  return hasPostings
-    ? { at, key, postings: bytesIn(row.postings, '"postings"', 1, COMPLETE_BYTES_MAX) }
-    : { at, key, digest: bytesIn(row.digest, '"digest"', HASH_BYTES, HASH_BYTES) }
+  if (!hasPostings) return { at, key, digest: bytesIn(row.digest, '"digest"', HASH_BYTES, HASH_BYTES) }
+  const postings = bytesIn(row.postings, '"postings"', POSTING_BYTES, COMPLETE_BYTES_MAX)
+  if (postings.length % POSTING_BYTES === 0) return { at, key, postings }
+  throw new FormatError('bad-field', '"postings" must be whole postings.')
 }
 
 function bytesIn(value: Json | undefined, what: string, min: number, max: number): Uint8Array {

@@ -58,6 +58,18 @@ export function claimMatches(question: Question, claim: KeyedLeaf['claims'][numb
   )
 }
 
+/** The claims of a leaf that meet all conditions of one of the questions. */
+export function answersIn<Claim extends KeyedLeaf['claims'][number]>(
+  { payloadType, submitter, claims }: Omit<KeyedLeaf, 'claims'> & { readonly claims: readonly Claim[] },
+  questions: readonly Question[],
+): Claim[] {
+  const asked = questions.filter(
+    (each) =>
+      (each.submitter ?? submitter) === submitter && (each.payloadType ?? payloadType) === payloadType,
+  )
+  return claims.filter((claim: Claim) => asked.some((question) => claimMatches(question, claim)))
+}
+
 /** One condition of a question: a range of rows, and a test for those in it. */
 export interface Lookup {
   readonly prefix: Uint8Array

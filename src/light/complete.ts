@@ -4,7 +4,7 @@ import { formatInstant } from '../json.ts'
 import { decodeEpochPayload, type EpochRecord, epochRecordHash } from '../ledger/epoch-record.ts'
 import { decodePostings, type Row } from '../ledger/epoch-rows.ts'
 import type { CompleteFile, EpochProof, Inquiry } from './complete-file.ts'
-import { claimMatches, lookupsOf } from './complete-question.ts'
+import { answersIn, lookupsOf } from './complete-question.ts'
 import { verifyEpoch } from './complete-rows.ts'
 import type { Proven } from './verify.ts'
 
@@ -79,9 +79,7 @@ export function verifyComplete(file: CompleteFile, leaves: readonly ShownLeaf[])
       })
     }
     unseen.delete(index)
-    const matching = claims.filter((claim) =>
-      listed.questions.some((i) => claimMatches(file.questions[i]!, claim)),
-    )
+    const matching = answersIn(leaf, file.questions)
     events += matching.length
     otherEvents += claims.length - matching.length
   }

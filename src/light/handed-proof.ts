@@ -3,11 +3,13 @@
  * themselves. The proof of one entry is a bundle of standard files. The proof of several entries is a proof set and its
  * policy.
  */
+
 import { fromBase64, fromUtf8, toBase64, utf8 } from '../bytes.ts'
 import { FormatError } from '../errors.ts'
-import { array, canonicalJson, object, parseJson } from '../json.ts'
+import { array, canonicalJson, object, parseCanonicalJson, parseJson } from '../json.ts'
 import { ANCHORS_BYTES_MAX, PROOF_SET_BYTES_MAX } from '../limits.ts'
 import { BUNDLE_BYTES_MAX, BUNDLE_FILES, BUNDLE_PARTS, type Bundle, type ChainedBundle } from './bundle.ts'
+import { COMPLETE_BYTES_MAX, COMPLETE_FILE, type CompleteFile, decodeCompleteFile } from './complete-file.ts'
 import { type ProofPageData, readProofPage } from './proof-page.ts'
 import { bundlesOf, decodeProofSet, proofSetOf } from './proof-set.ts'
 import { MORE_UPDATE_FILES, moreUpdatesIn } from './update-files.ts'
@@ -26,6 +28,7 @@ export const PROOF_FILES: ReadonlyMap<string, number> = new Map([
   ...BUNDLE_PARTS.map((part) => [BUNDLE_FILES[part], BUNDLE_BYTES_MAX[part]] as const),
   ...MORE_UPDATE_FILES.map((name) => [name, BUNDLE_BYTES_MAX.updates] as const),
   [ANCHORS_FILE, ANCHORS_BYTES_MAX],
+  [COMPLETE_FILE, COMPLETE_BYTES_MAX],
 ])
 
 /** Files by name. */
@@ -38,6 +41,8 @@ export interface HandedProof {
   readonly policy: Uint8Array | undefined
   /** The note of its certificate, which is not verified. */
   readonly certificate: string
+  /** Present if the proof claims that no other entry answers some questions. */
+  readonly complete?: CompleteFile | undefined
   /** The file of a part, for error messages. */
   readonly nameOf: (part: keyof Bundle) => string
   /** The bundle of each entry, with `policy`. Throws FormatError if a part is missing. */
@@ -57,13 +62,14 @@ export function pageDataOf(files: ProofFiles): ProofPageData {
     return bytes ? [[part, bytes] as const] : []
   })
   const set = files[SET_FILE] ?? proofSetOf(Object.fromEntries(parts) as unknown as Bundle)
-  const [more, anchors] = [moreUpdatesIn(files), files[ANCHORS_FILE]]
+  const [more, anchors, complete] = [moreUpdatesIn(files), files[ANCHORS_FILE], files[COMPLETE_FILE]]
   return {
     proofs: object(parseJson(set, PROOF_SET_BYTES_MAX), 'The proof set'),
     ...(policy && { policy: fromUtf8(policy) }),
     ...(updates && { updates: toBase64(updates) }),
     ...(more.length > 0 && { moreUpdates: more.map((bytes) => toBase64(bytes)) }),
     ...(anchors && { anchors: fromUtf8(anchors) }),
+    ...(complete && { complete: object(parseCanonicalJson(complete, COMPLETE_BYTES_MAX), COMPLETE_FILE) }),
   }
 }
 
@@ -104,6 +110,7 @@ export function unpackProofPage(bytes: Uint8Array): ProofFiles {
     updates,
     moreUpdates = [],
     anchors,
+    complete,
   } = object(parseJson(data, HANDED_BYTES_MAX), 'The data of the page')
   if (typeof policy !== 'string' || proofs === undefined) {
     throw new FormatError('bad-proof', 'The page lacks its proofs or its policy.')
@@ -115,6 +122,7 @@ export function unpackProofPage(bytes: Uint8Array): ProofFiles {
     ...(typeof updates === 'string' && { [BUNDLE_FILES.updates]: fromBase64(updates) }),
     ...Object.fromEntries(more.map((each, i) => [MORE_UPDATE_FILES[i]!, fromBase64(String(each))])),
     ...(typeof anchors === 'string' && { [ANCHORS_FILE]: utf8(anchors) }),
+    ...(complete !== undefined && { [COMPLETE_FILE]: canonicalJson(complete) }),
   }
 }
 
@@ -139,10 +147,13 @@ export function readProofFiles(
       files,
       policy,
       certificate: set.certificate,
+      complete: files[COMPLETE_FILE] && decodeCompleteFile(files[COMPLETE_FILE]),
       nameOf: (part) => nameOf(shared.includes(part) ? BUNDLE_FILES[part] : SET_FILE),
       bundles: (trusted) => bundlesOf(set, trusted, updates, moreUpdates),
     }
   }
+  if (files[COMPLETE_FILE])
+    throw new FormatError('bad-proof', `${container} has ${COMPLETE_FILE}, but lacks ${SET_FILE}.`)
   const [entry, proof, records] = (['entry', 'proof', 'records'] as const).map(
     (part) => files[BUNDLE_FILES[part]],
   )

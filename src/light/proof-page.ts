@@ -13,6 +13,8 @@ export interface ProofPageData {
   readonly moreUpdates?: readonly string[]
   /** The text of the file with the anchors. The page carries it for `qat verify`, and does not verify it. */
   readonly anchors?: string
+  /** The content of `complete.json`, in a proof of completeness. */
+  readonly complete?: JsonObject
 }
 
 /** The element with the data, as page.html has it. */

@@ -1,7 +1,9 @@
 /** The Explorer in Chromium: each count leads to what it counts, and each view has an address. */
+
 import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
 import type { Browser, Page } from 'playwright-core'
+import { connect } from '../../node/client/index.ts'
 import { csvRows } from '../../node/platform/csv.ts'
 import { event, type TestCluster } from '../support/cluster.ts'
 import { startSingleNode } from '../support/single-node.ts'
@@ -166,6 +168,20 @@ describe('the Explorer', function () {
         Array(total).fill('omar'),
       )
     }
+  })
+
+  it('saves evidence that no other event matches, or says which filters it takes', async () => {
+    await open('actor:dana')
+    await page.click('text=Save as evidence')
+    await page.waitForSelector('[role=status]:has-text("Remove the other filters")')
+    await open('type:deploy subject:web@1.4.2')
+    await page.reload()
+    await hasTotal(1)
+    const [download] = await Promise.all([page.waitForEvent('download'), page.click('text=Save as evidence')])
+    const ledger = await connect({ rpc: cluster.url('alpha'), policy: cluster.policy })
+    const complete = { type: 'deploy', subject: 'web@1.4.2' }
+    const verified = await ledger.verify(await readFile(await download.path()), { complete })
+    assert.equal(verified.complete.events, 1)
   })
 
   it('fits a phone, in the dark, with its facets behind a button', async () => {

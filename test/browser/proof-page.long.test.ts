@@ -14,9 +14,11 @@ import { fromUtf8, toHex, utf8 } from '../../src/bytes.ts'
 import { sha256 } from '../../src/crypto/hash.ts'
 import type { JsonObject } from '../../src/json.ts'
 import { policyOf } from '../../src/ledger/membership.ts'
+import { pageDataOf } from '../../src/light/handed-proof.ts'
 import type { ProofPageData } from '../../src/light/proof-page.ts'
 import { encodeProofSet } from '../../src/light/proof-set.ts'
 import { printPolicy } from '../../src/notes/policy.ts'
+import { completenessCases } from '../complete/fixture.ts'
 import { exampleGenesis, LEDGER, signerOf } from '../ledger/fixture.ts'
 import { certify, exampleLeaves, LEAF, recordsIn, treeOf } from '../light/fixture.ts'
 import { manyProofs } from '../light/many-proofs.ts'
@@ -80,6 +82,28 @@ describe('the page of proofs in Chromium', () => {
       ),
     }
   }
+
+  it('shows the question of a proof of completeness first, and the answer only if it holds', async () => {
+    const cases = await completenessCases()
+    const judged = (name) => judge(pageDataOf(cases.find((each) => each.name === name).files))
+    assert.deepEqual((await judged('type and subject')).steps, Array(6).fill('verified'))
+    assert.match(
+      await page.textContent('main > .card'),
+      /^The question.*type is "deploy" and whose subject is "web".*2026-02-01T12:00:00.000Z through 2026-02-04T12:59:59.999Z/s,
+    )
+    assert.equal(
+      await page.textContent('#answer'),
+      'The ledger recorded 5 such events, and no other. The file also holds 1 other event of the same batches.',
+    )
+    assert.equal(await page.locator('#entries > details').count(), 5)
+    await assertAccessible(page)
+
+    assert.equal((await judged('no match')).badge, 'Verified in this browser')
+    assert.equal(await page.textContent('#answer'), 'The ledger recorded no such event.')
+    assert.equal((await judged('one entry not shown')).badge, 'Verified; 1 entry not shown')
+    const { badge, steps } = await judged('middle entry left out')
+    assert.deepEqual([badge, steps[4], await page.isVisible('#answer')], ['Invalid proof', 'false', false])
+  })
 
   it('verifies by the policy that the reader gives, and asks nobody', async () => {
     const { badge, verdict, steps } = await judge({})

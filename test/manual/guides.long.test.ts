@@ -35,6 +35,7 @@ const GUIDES: readonly Guide[] = [
       'node qat-verify.mjs': `node '${ROOT}/dist/qat-verify.mjs' web.html --policy .devnet/policy`,
     },
   },
+  { file: 'docs/guides/completeness.md' },
   { file: 'docs/guides/developer.md' },
   { file: 'docs/guides/security-engineer.md' },
   { file: 'docs/guides/auditor.md' },

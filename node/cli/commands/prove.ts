@@ -9,7 +9,8 @@ import { SET_FILE } from '../../../src/light/handed-proof.ts'
 import { policySequence } from '../../../src/light/next-policy.ts'
 import { verifyBundle } from '../../../src/light/verify.ts'
 import { parsePolicy, printPolicy } from '../../../src/notes/policy.ts'
-import { fetchProof } from '../../client/fetch-proof.ts'
+import { askedOf, completeListOf } from '../../client/complete-asked.ts'
+import { fetchProof, type ProofRequest } from '../../client/fetch-proof.ts'
 import { hasTimeStamp } from '../../client/long-term.ts'
 import { readCheckpointFile } from '../../client/long-term-files.ts'
 import { pinnedPolicyOf } from '../../client/pinned-policies.ts'
@@ -23,7 +24,8 @@ import { opensslSuite } from '../../crypto/openssl.ts'
 import { OperationError } from '../../platform/operation-error.ts'
 import { factSheet } from '../../platform/text.ts'
 import { rpcOption, timeoutOption, tokenOption } from '../options.ts'
-import { printJson, printStatus, printText } from '../output.ts'
+import { printJson, printStatus, printText, printWarning } from '../output.ts'
+import { completeWarnings, questionArguments, questionFacts } from '../text/complete.ts'
 import { checkRange, fromTime, toTime } from '../time-options.ts'
 import { entryName } from './get.ts'
 import { type QueryOptions, queryOf } from './query.ts'
@@ -31,6 +33,8 @@ import { type QueryOptions, queryOf } from './query.ts'
 interface Options extends QueryOptions {
   readonly out: string
   readonly blocks?: BlockRange
+  readonly complete?: true
+  readonly listOnly?: true
   readonly renew?: string
   readonly at?: string
   readonly timeStamp?: true
@@ -44,6 +48,8 @@ Examples:
   qat prove 42 --out proof.html --policy policy
   qat prove --subject app@1.2 --from 2026-01-01 \\
     --out audit.html --policy policy
+  qat prove --complete --subject web --from 2026-11 --to 2026-11 \\
+    --out november.html
   qat prove --blocks 100..110 --out blocks.zip --policy policy
   qat prove 42 --at saved.checkpoint --out proof
   qat prove --renew old.zip --time-stamp --out new.zip
@@ -56,8 +62,10 @@ The name of --out selects the format:
              ${BUNDLE_FILES.proof}, ${BUNDLE_FILES.records} and ${BUNDLE_FILES.policy}.
              For several entries, it contains ${SET_FILE} and ${BUNDLE_FILES.policy}.
 
-The proof of a block range contains every record and block seal in it, so it
-also proves completeness. A proof by filter does not.
+--complete also proves that no other entry of the period matches the filter, and
+the list may be empty. The subject must be exact. Without --to, the period ends
+now. It needs the right to read everything. Without --complete, a node can leave
+entries out, except from a block range.
 
 With --policy, the proof also contains the membership changes since that policy,
 so that it verifies against it.
@@ -71,7 +79,10 @@ a quorum of retired keys can forge a proof with an old date. To outlive them:
                 they were pruned. It keeps the checkpoints and time stamps.
 `
 
-const NOT_COMPLETE = 'The proof does not show that no other entry matches: the node can leave entries out.'
+const NOT_COMPLETE =
+  'The proof does not show that no other entry matches: the node can leave entries out. --complete proves that.'
+const DISCLOSED = `To show that nothing is missing, the proof names a few sources, types and
+submitters that sort next to the requested ones, and hashes of subjects.`
 const EARLIER_VALIDATORS = `Nothing was recorded since the last membership change, so the proof is signed by
 the previous validators. Verifiers need a policy from before that change, or a
 proof exported after the next entry.`
@@ -88,12 +99,18 @@ export function addProveCommand(program: Command): void {
     .option('--source <uri>', 'prove all entries from this source')
     .option('--type <name>', 'prove all entries of this type')
     .option('--subject <name>', 'prove all entries about this subject')
+    .option('--submitter <name>', 'prove all entries signed by this member')
     .option(
       '--from <time>',
       'prove all entries recorded at this time or later; see "qat help times"',
       fromTime,
     )
     .option('--to <time>', 'prove all entries recorded at this time or earlier', toTime)
+    .option('--complete', 'also prove that no other entry matches the filter')
+    .option(
+      '--list-only',
+      'with --complete: prove the indexes and times of the entries, without their content',
+    )
     .option('--blocks <range>', 'prove everything in these blocks: one height, or FIRST..LAST', blockRange)
     .option('--renew <proof>', "prove the entries of an old proof under today's certificate")
     .option('--at <checkpoint>', 'tie the proof to this saved checkpoint, for "qat verify --checkpoint"')
@@ -110,21 +127,11 @@ export function addProveCommand(program: Command): void {
 }
 
 async function prove(spelled: readonly string[], options: Options): Promise<void> {
-  const names = spelled.map(entryName)
-  const { out, policy: policyPath, source, type, subject, from, to, blocks, renew: old, timeStamp } = options
-  const isQuery = [source, type, subject, from, to].some((value) => value !== undefined)
-  if ([names.length > 0, isQuery, blocks !== undefined, old !== undefined].filter(Boolean).length !== 1) {
-    throw new OperationError(
-      'usage',
-      'Give either ids of entries, or a filter (--source, --type, --subject, --from, --to), or --blocks, or --renew.',
-    )
-  }
-  checkRange(from, to)
+  const { out, policy: policyPath, timeStamp } = options
+  const request = await requestOf(spelled, options)
   await refuseExisting(out)
   const path = policyPath ?? (await pinnedPolicyOf(await ledgerOf(options)))?.path
   const trusted = path === undefined ? undefined : await readFollowingPolicy(path)
-  const selection = blocks ? { blocks } : isQuery ? { query: queryOf(options) } : { names }
-  const request = old === undefined ? selection : { renew: (await readProof(old)).files }
   const at = options.at === undefined ? undefined : await readCheckpointFile(options.at)
   let told = 0
   const { files, ids, confirm } = await fetchProof(options, request, {
@@ -137,7 +144,6 @@ async function prove(spelled: readonly string[], options: Options): Promise<void
       told = Math.max(told, tenths)
     },
   })
-  const isSingle = ids.length === 1
   const suite = rememberingSuite(opensslSuite)
   let isRenewed = false
   // On a quiet ledger, the newest certificate is by the validators before the policy's last change.
@@ -149,7 +155,17 @@ async function prove(spelled: readonly string[], options: Options): Promise<void
     isRenewed = true
     return renewed
   }
-  const proven = await writeProof(out, files, ids, trusted && utf8(printPolicy(trusted)), confirm, renew)
+  const { leaves, complete } = await writeProof(
+    out,
+    files,
+    ids,
+    trusted && utf8(printPolicy(trusted)),
+    confirm,
+    renew,
+  )
+  const { proven } = leaves.at(-1)!
+  const isSingle = ids.length === 1 && !complete
+  if (complete) for (const warning of completeWarnings(complete, request)) printWarning(warning)
   if (isRenewed) process.stderr.write(`${EARLIER_VALIDATORS}\n`)
   if (options.json) {
     printJson({
@@ -157,22 +173,45 @@ async function prove(spelled: readonly string[], options: Options): Promise<void
       out,
       dir: out, // the name of `out` in the first release
       files: Object.keys(files),
+      ...(complete && { complete: completeListOf(complete) }),
     })
     return
   }
   const sheet = factSheet([
     ['Ledger', proven.origin],
-    ...(isSingle
-      ? ([
-          ['Entry', proven.leafHash],
-          ['Index', proven.index],
-        ] as const)
-      : ([['Entries', ids.length]] as const)),
+    ...(complete
+      ? questionFacts(complete)
+      : isSingle
+        ? ([
+            ['Entry', proven.leafHash],
+            ['Index', proven.index],
+          ] as const)
+        : ([['Entries', ids.length]] as const)),
     ['Checkpoint', at && `${options.at}, of ${at.size} leaves`],
     ['Time stamp', hasTimeStamp(files) ? 'included; "qat verify --tsa-roots" verifies it' : undefined],
     ['Proof', formOf(out) === 'html' ? out : `${out} (${Object.keys(files).join(', ')})`],
   ])
-  printText([sheet, ...(isQuery ? [NOT_COMPLETE] : []), nextStep(options, path)].join('\n\n'))
+  const caveats = complete ? [DISCLOSED] : 'query' in request ? [NOT_COMPLETE] : []
+  const question = complete ? questionArguments(complete) : ''
+  printText([sheet, ...caveats, nextStep(options, path) + question].join('\n\n'))
+}
+
+/** Throws OperationError `usage` unless the options select entries in exactly one way. */
+async function requestOf(spelled: readonly string[], options: Options): Promise<ProofRequest> {
+  const names = spelled.map(entryName)
+  const { source, type, subject, submitter, from, to, blocks, renew: old, complete, listOnly } = options
+  const isQuery = [source, type, subject, submitter, from, to, complete].some((value) => value !== undefined)
+  if ([names.length > 0, isQuery, blocks !== undefined, old !== undefined].filter(Boolean).length !== 1) {
+    throw new OperationError(
+      'usage',
+      'Give either ids of entries, or a filter (--source, --type, --subject, --submitter, --from, --to), or --blocks, or --renew.',
+    )
+  }
+  if (listOnly && !complete) throw new OperationError('usage', '--list-only needs --complete.')
+  checkRange(from, to)
+  if (complete) return { complete: askedOf(options), isListOnly: listOnly === true }
+  if (old !== undefined) return { renew: (await readProof(old)).files }
+  return blocks ? { blocks } : isQuery ? { query: queryOf(options) } : { names }
 }
 
 async function ledgerOf(options: Options): Promise<string> {

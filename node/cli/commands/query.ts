@@ -55,8 +55,8 @@ lists the forms of times.
 payload.
 
 With a given or pinned trust policy, each entry is verified before it is
-printed. The node can still omit entries; "qat prove --blocks" proves that none
-is missing.
+printed. The node can still omit entries; "qat prove --complete" proves that
+none is missing.
 `
 
 export function addQueryCommand(program: Command): void {

@@ -7,6 +7,7 @@ import { outsideWitnesses } from '../../../src/light/next-policy.ts'
 import { ENTRY_BYTES_MAX } from '../../../src/limits.ts'
 import { parsePolicy } from '../../../src/notes/policy.ts'
 import { auditorOf, summaryOf } from '../../client/audit-summary.ts'
+import { type Asked, checkAnswered, completeListOf } from '../../client/complete-asked.ts'
 import { hasTimeStamp, type Knowledge } from '../../client/long-term.ts'
 import { treeDirectory } from '../../client/policy-tree.ts'
 import { readHanded } from '../../client/proof-input.ts'
@@ -14,6 +15,7 @@ import { verifyHanded } from '../../client/verify-file.ts'
 import { verifierSuite } from '../../crypto/verifier-suite.ts'
 import { inFile, readJsonInput } from '../../platform/files.ts'
 import { OperationError } from '../../platform/operation-error.ts'
+import { addQuestionOptions, QUESTION_HELP, type QuestionOptions, questionIn } from '../complete-options.ts'
 import { EXIT } from '../exit.ts'
 import { failureOf, report } from '../failure.ts'
 import {
@@ -25,11 +27,12 @@ import {
 import { readKeys } from '../member/submitter-keys.ts'
 import type { GlobalOptions } from '../options.ts'
 import { printJson, printText } from '../output.ts'
+import { completeText } from '../text/complete.ts'
 import { recordText } from '../text/record.ts'
 import { provenFields } from '../text/sealed-fields.ts'
 import { type ProvenEntry, setText, summaryText, verdictJson, verdictText } from '../text/verdict.ts'
 
-interface Options extends GlobalOptions, LongTermOptions {
+interface Options extends GlobalOptions, LongTermOptions, QuestionOptions {
   readonly policy?: string
   readonly trustBundledPolicy?: true
   readonly keys?: string
@@ -42,6 +45,7 @@ Examples:
   qat verify proof --policy policy
   qat verify proof --policy policy --keys team.jwk --json
   qat policy pin payments policy; qat verify proof.zip proof.html
+  qat verify november.html --subject web --from 2026-11 --to 2026-11
   qat verify proof --checkpoint saved.checkpoint
   qat verify proof --tsa-roots roots.pem --compromised alpha@2031-05-01
 
@@ -63,17 +67,23 @@ also pass the proof of the admins' decision: qat verify erasure old-proof
 --disclosed: the value of an encrypted field, as disclosed by a reader with
 "qat privacy open --disclose". The command checks it against the event.
 
+${QUESTION_HELP}
+With --json, the list is on a last line, as "complete".
+
 ${LONG_TERM_HELP}
 
 Exit codes of this command:
   0   verified
-  1   the proof is invalid, or lacks the event of --event
+  1   the proof is invalid, lacks the event of --event, or does not answer
+      your question
   5   a file is missing or invalid; nothing was verified
   6   undecided: neither valid nor invalid. No trust policy was given, the
       policy is for another ledger or period than the proof, --keys
       lacks the submitter's key, or this machine's clock is behind. Or the
       proof is not tied to --checkpoint, has no time stamp under --tsa-roots,
       or rests on a compromised key.
+  8   the list that you asked for is complete, but the proof does not show
+      all its entries
 `
 
 /** @param isDefault whether the program verifies also without the word "verify" */
@@ -92,7 +102,7 @@ export function addVerifyCommand(program: Command, isDefault = false): void {
     .option('--keys <file>', 'accept only entries that one of these public keys has signed')
     .option('--event <id>', 'show only this event, and fail if the proof lacks it')
     .option('--disclosed <file...>', 'check values of encrypted fields, from "qat privacy open --disclose"')
-  addLongTermOptions(verifyCommand)
+  addLongTermOptions(addQuestionOptions(verifyCommand))
     .addHelpText('after', EXAMPLES)
     .action(async (paths: string[], _options, command: Command) =>
       verifyAll(paths, command.optsWithGlobals<Options>()),
@@ -101,13 +111,14 @@ export function addVerifyCommand(program: Command, isDefault = false): void {
 
 /** Verifies all proofs, also after a failure. The first failure decides the exit code. */
 async function verifyAll(paths: readonly string[], options: Options): Promise<void> {
+  const asked = questionIn(options)
   const keys = options.keys === undefined ? undefined : await readKeys(options.keys)
-  const knowledge = await readKnowledge(options)
+  const given = { asked, keys, knowledge: await readKnowledge(options) }
   const earlier: ProvenEntry[] = []
   for (const path of paths) {
     if (paths.length > 1 && !options.json) printText(`\n== ${path}`)
     try {
-      earlier.push(...(await verify(path, options, keys, knowledge, earlier)))
+      earlier.push(...(await verify(path, options, given, earlier)))
     } catch (error) {
       if (paths.length === 1 && !options.json) throw error
       const failure = failureOf(error)
@@ -116,31 +127,39 @@ async function verifyAll(paths: readonly string[], options: Options): Promise<vo
       // The first release printed it as `error`, like the other commands.
       if (options.json) printJson({ input: path, ok: false, refusal, error: refusal })
       else report(failure, error, false)
-      process.exitCode ||= failure.exit
+      if (!process.exitCode || process.exitCode === EXIT.notShown) process.exitCode = failure.exit
     }
   }
+}
+
+/** What the options name, read once for all proofs. */
+interface Given {
+  readonly asked: Asked | undefined
+  readonly keys: readonly PublicKey[] | undefined
+  readonly knowledge: Knowledge
 }
 
 /** @param earlier what the proofs before this one have proved: an erasure may be among them */
 async function verify(
   input: string,
   options: Options,
-  keys: readonly PublicKey[] | undefined,
-  knowledge: Knowledge,
+  { asked, keys, knowledge }: Given,
   earlier: readonly ProvenEntry[],
 ): Promise<readonly ProvenEntry[]> {
   const { event } = options
   const handed = await readHanded(input)
   if ('summary' in handed) {
+    if (asked) checkAnswered(asked, undefined)
     await verifySummary(input, handed.summary, options, keys)
     return []
   }
-  const { policy, leaves } = await verifyHanded(input, handed, {
+  const { policy, leaves, complete } = await verifyHanded(input, handed, {
     ...options,
     keysPath: options.keys,
     keys,
     knowledge,
   })
+  if (asked) checkAnswered(asked, complete)
   const isRenewed = leaves.some((leaf) => leaf.isRenewed)
   const verified = leaves.map(({ proven, envelope }) => {
     return { proven, payload: fromUtf8(envelope.payload), record: recordText(envelope)?.line }
@@ -160,11 +179,20 @@ async function verify(
     hasTimeStamp: hasTimeStamp(handed.files),
   }
   if (options.json) {
-    for (const entry of shown) {
+    for (const entry of shown.filter(({ proven }) => !complete || proven.kind !== 'epoch')) {
       const { value, members } = verdictJson(entry, used)
       printJson({ input, ...value, ...(isRenewed && { certificateFrom: treeDirectory(path) }) }, members)
     }
-  } else printText(shown.length === 1 ? verdictText(shown[0]!, used, event) : setText(shown, used))
+    if (complete) {
+      const { origin } = complete
+      const trust = leaves[0]!.proven.bySavedCheckpoint
+        ? { checkpoint: { file: path } }
+        : { policy: { file: path, trusted: !isBundled } }
+      printJson({ input, ok: true, origin, ...trust, complete: completeListOf(complete) })
+    }
+  } else if (complete && event === undefined) printText(completeText(complete, entries, used, asked))
+  else printText(shown.length === 1 ? verdictText(shown[0]!, used, event) : setText(shown, used))
+  if (asked && complete?.notShown.length) process.exitCode ||= EXIT.notShown
   return entries
 }
 

@@ -188,21 +188,6 @@ export function setText(entries: readonly ProvenEntry[], policy: PolicyUsed): st
     proof.submitter?.name ?? '-',
     claimLines(proof, 1).join(', ') || proof.kind,
   ])
-  const facts = factSheet([
-    ['Ledger', first.origin],
-    [
-      'Cosigned',
-      isCosigned
-        ? first.cosigners.map(({ name, timestamp }) => `${name} at ${spellTime(timestamp)}`).join(', ')
-        : undefined,
-    ],
-    ...first.changes.map((change) => [`Change ${change.sequence}`, changeEffect(change)] as const),
-    trustedFact(first, policy),
-    ...longTerm.facts,
-  ])
-  const sealed = entries.flatMap((entry) =>
-    entry.sealed.map((field) => `at index ${entry.proven.index}, ${provenFieldLine(field)}`),
-  )
   const [from, to] = [first.index, proven.at(-1)!.index]
   const isWhole = proven.length > 1 && to - from === proven.length - 1
   const proves = [
@@ -223,11 +208,35 @@ export function setText(entries: readonly ProvenEntry[], policy: PolicyUsed): st
     ...(isWhole ? [] : ['that there are no other entries: the sender chose these.']),
   ]
   return [
-    `VERIFIED ${counted(proven.length, 'entry', 'entries')}\n\n${facts}`,
+    `VERIFIED ${counted(proven.length, 'entry', 'entries')}\n\n${factSheet(setFacts(proven, policy))}`,
     table(['INDEX', 'RECORDED', 'WITHIN', 'SUBMITTER', 'EVENT'], rows),
-    ...(sealed.length > 0 ? [`Encrypted fields:\n${bullets(sealed)}`] : []),
+    ...encryptedText(entries),
     `They prove:\n${bullets(proves)}\n\nThey do not prove:\n${bullets(open)}`,
   ].join('\n\n')
+}
+
+/** What the entries of one proof set have in common. */
+export function setFacts(
+  proven: readonly Proven[],
+  policy: PolicyUsed,
+): (readonly [string, string | undefined])[] {
+  const first = proven[0]!
+  const cosigned = first.cosigners.map(({ name, timestamp }) => `${name} at ${spellTime(timestamp)}`)
+  return [
+    ['Ledger', first.origin],
+    ['Cosigned', first.bySavedCheckpoint ? undefined : cosigned.join(', ')],
+    ...first.changes.map((change) => [`Change ${change.sequence}`, changeEffect(change)] as const),
+    trustedFact(first, policy),
+    ...longTermText(proven, policy.hasTimeStamp === true).facts,
+  ]
+}
+
+/** One paragraph, or none. */
+export function encryptedText(entries: readonly ProvenEntry[]): string[] {
+  const lines = entries.flatMap((entry) =>
+    entry.sealed.map((field) => `at index ${entry.proven.index}, ${provenFieldLine(field)}`),
+  )
+  return lines.length > 0 ? [`Encrypted fields:\n${bullets(lines)}`] : []
 }
 
 function trustedFact(
@@ -245,4 +254,4 @@ function signerText({ submitter, keyids, entrySignature }: Proven): string {
   return `${key} (signature ${entrySignature === 'verified' ? 'verified' : 'not checked: give --keys'})`
 }
 
-const bullets = (lines: readonly string[]) => lines.map((line) => `  - ${line}`).join('\n')
+export const bullets = (lines: readonly string[]): string => lines.map((line) => `  - ${line}`).join('\n')

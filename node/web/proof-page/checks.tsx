@@ -1,17 +1,17 @@
 /** What this browser has checked. Nothing is green before the reader has said which ledger to trust. */
-import type { Phase } from '../../../src/light/verify.ts'
 import { Card } from '../dashboard/components/card.tsx'
 import { Icon } from '../dashboard/components/icon.tsx'
 import type { Tone } from '../dashboard/components/status.tsx'
 import { count, visible } from '../dashboard/parts/format.ts'
-import { type Check, isVerified, type PolicySource, type ProofSummary } from './messages.ts'
+import { type Check, isVerified, type PolicySource, type ProofSummary, type Step } from './messages.ts'
 
 /** In the order of the verifier. */
-const STEPS: readonly (readonly [Phase | 'trust', string])[] = [
-  ['files', 'The proof is complete and well-formed.'],
+const STEPS: readonly (readonly [Step | 'trust', string])[] = [
+  ['files', 'The proof is well-formed.'],
   ['certificate', 'A quorum of validators signed a checkpoint of the ledger.'],
   ['place', 'That checkpoint includes each entry.'],
   ['records', "The submitters' signatures and the recorded times are valid."],
+  ['list', 'No entry that answers the question is missing from the list.'],
   ['trust', 'These validators are those of a ledger that you trust.'],
 ]
 
@@ -40,6 +40,7 @@ export function Checks({ check, proof }: Props) {
     <Card title="Checks in this browser">
       <ul id="steps">
         {STEPS.map(([phase, text], i) => {
+          if (phase === 'list' && !proof?.inquiry) return null
           const state = stateOf(check, i)
           const [tone, word] = STATES[state]
           return (
@@ -100,5 +101,6 @@ function verdictOf(check: Exclude<Check, { state: 'running' }>, proof: ProofSumm
   if (check.by === 'enclosed')
     return `The proof is consistent with ${policy}. That is not enough, because anybody can create a ledger with any name.`
   const { entries, origin } = proof!
-  return `${count(entries, 'entry', 'entries')} of ${origin}: valid under ${policy}. ${check.cosigners.join(', ')} cosigned the first ${check.size.toLocaleString()} records of this ledger.`
+  const what = check.answer ? 'This list of entries' : count(entries, 'entry', 'entries')
+  return `${what} of ${origin}: valid under ${policy}. ${check.cosigners.join(', ')} cosigned the first ${check.size.toLocaleString()} records of this ledger.`
 }

@@ -1,8 +1,11 @@
 /** The events that a proof set claims, as rows that people can read and search. Nothing here is verified. */
+
 import { fromUtf8, toHex } from '../../../src/bytes.ts'
 import { parseJson } from '../../../src/json.ts'
 import { indentJson } from '../../../src/json-text.ts'
+import { readClaims } from '../../../src/ledger/event.ts'
 import { PAYLOAD_TYPES, WITH_EVENTS } from '../../../src/ledger/payload-types.ts'
+import { answersIn, type Question } from '../../../src/light/complete-question.ts'
 import { type ClaimedEntry, claimedEntries, type ProofSet } from '../../../src/light/proof-set.ts'
 import { ENTRY_BYTES_MAX } from '../../../src/limits.ts'
 import { leafHash } from '../../../src/merkle/hash.ts'
@@ -45,10 +48,15 @@ export class EventRows {
   #texts: readonly string[] | undefined
   #last: { readonly search: string; readonly found: readonly EventRow[] }
 
-  /** Throws FormatError. */
-  constructor(set: ProofSet) {
+  /**
+   * Throws FormatError.
+   * @param questions of a proof of completeness: only their answers are listed
+   */
+  constructor(set: ProofSet, questions?: readonly Question[]) {
     this.#set = set
-    this.#rows = claimedEntries(set).flatMap(rowsOf)
+    this.#rows = claimedEntries(set).flatMap((entry) =>
+      questions ? answerRows(entry, questions) : rowsOf(entry),
+    )
     this.#last = { search: '', found: this.#rows }
   }
 
@@ -82,6 +90,16 @@ export class EventRows {
     const recorded = new Date(recordedMs).toISOString()
     return [recorded, this.#idOf(index), ...Object.values(texts)].join('\n').toLowerCase()
   }
+}
+
+/** Leaves out the epoch leaf, and the events that only share a batch with an answer. */
+function answerRows(entry: ClaimedEntry, questions: readonly Question[]): EventRow[] {
+  const { payloadType, payload } = entry.envelope
+  if (payloadType === PAYLOAD_TYPES.epoch) return []
+  if (payloadType !== PAYLOAD_TYPES.batch) return rowsOf(entry)
+  const claims = readClaims(payloadType, payload)
+  const answers = new Set(answersIn({ payloadType, claims, submitter: entry.submitter?.name }, questions))
+  return rowsOf(entry).filter(({ position }) => answers.has(claims[position]!))
 }
 
 function rowsOf({ index, envelope, recordedMs, submitter }: ClaimedEntry): EventRow[] {

@@ -1,4 +1,5 @@
 /** What the proof page and its worker tell each other. The worker holds all state, so the page cannot mix two proofs. */
+import type { Inquiry } from '../../../src/light/complete-file.ts'
 import type { Phase } from '../../../src/light/verify.ts'
 import type { EntryFacts, EventRow } from './event-rows.ts'
 
@@ -39,7 +40,21 @@ export interface ProofSummary {
   readonly fingerprint?: string
   /** It claims a time stamp or a tie to a saved checkpoint. The page verifies neither. */
   readonly hasAnchors?: true
+  /** What a proof of completeness claims to answer. */
+  readonly inquiry?: Inquiry
 }
+
+/** The verified answer of a proof of completeness. All numbers but those of events count entries. */
+export interface Answer {
+  readonly listed: number
+  readonly byQuestion: readonly number[]
+  readonly notShown: number
+  readonly events: number
+  readonly otherEvents: number
+  readonly late: string | undefined
+}
+
+export type Step = Phase | 'list'
 
 export type Check = { readonly by: PolicySource } & (
   | { readonly state: 'running'; readonly done: number }
@@ -49,9 +64,10 @@ export type Check = { readonly by: PolicySource } & (
       readonly size: number
       readonly fingerprint: string
       readonly atMs: number
+      readonly answer?: Answer
     }
   /** `unfit`: nothing is false, since another policy or a correct clock may accept the proof. */
-  | { readonly state: 'failed' | 'unfit'; readonly failedAt: Phase; readonly reason: string }
+  | { readonly state: 'failed' | 'unfit'; readonly failedAt: Step; readonly reason: string }
 )
 
 export interface ListedEvent extends EventRow, EntryFacts {

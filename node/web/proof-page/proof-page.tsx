@@ -1,4 +1,5 @@
 /** The frame of the proof page: the badge, the checks, the remaining step, the events, and what they prove. */
+
 import { useEffect, useState } from 'preact/hooks'
 import { Card, PageHeader } from '../dashboard/components/card.tsx'
 import { Icon } from '../dashboard/components/icon.tsx'
@@ -8,6 +9,7 @@ import { Checks } from './checks.tsx'
 import { Events } from './events.tsx'
 import { FileButton } from './file-button.tsx'
 import { type Check, isVerified, PAGE_ROWS, type ProofSummary, type Request, type View } from './messages.ts'
+import { QuestionCard } from './question.tsx'
 import { TrustStep } from './trust-step.tsx'
 
 interface Props {
@@ -31,7 +33,13 @@ export function ProofPage({ view, send }: Props) {
       </header>
       <main class="stack">
         <PageHeader
-          title={proof ? `Proof of ${count(proof.events, 'event')}` : 'Verify a proof'}
+          title={
+            !proof
+              ? 'Verify a proof'
+              : proof.inquiry
+                ? 'Proof of completeness'
+                : `Proof of ${count(proof.events, 'event')}`
+          }
           note={proof && `from the ledger ${visible(proof.origin)}`}
         >
           {isVerified(check) && (
@@ -44,13 +52,14 @@ export function ProofPage({ view, send }: Props) {
         {problem && <Problem>{visible(problem)}</Problem>}
         {isReading && <progress aria-label="Reading the proof" />}
         {!proof && !isReading && <Choose onFiles={onFiles} />}
+        {proof?.inquiry && <QuestionCard inquiry={proof.inquiry} check={check} />}
         {(proof || check) && (
           <div class={proof ? 'pair' : undefined}>
             <Checks check={check} proof={proof} />
             {proof && <TrustStep key={proof.number} proof={proof} check={check} send={send} />}
           </div>
         )}
-        {proof && listing && (
+        {proof && listing && proof.events > 0 && (
           <Events key={proof.number} listing={listing} isVerified={isVerified(check)} send={send} />
         )}
         {proof && isVerified(check) && <Meaning proof={proof} />}
@@ -65,7 +74,11 @@ export function ProofPage({ view, send }: Props) {
 }
 
 function badgeOf(check: Check | undefined): [state: string, tone: Tone, label: string] {
-  if (isVerified(check)) return ['verified', 'verified', 'Verified in this browser']
+  if (isVerified(check)) {
+    const hidden = check.answer?.notShown
+    if (hidden) return ['partial', 'warn', `Verified; ${count(hidden, 'entry', 'entries')} not shown`]
+    return ['verified', 'verified', 'Verified in this browser']
+  }
   switch (check?.state) {
     case 'running':
       return ['open', 'pending', 'Verifying …']
@@ -110,7 +123,7 @@ function Choose({ onFiles }: { readonly onFiles: (files: File[]) => void }) {
   )
 }
 
-function Meaning({ proof: { range } }: { readonly proof: ProofSummary }) {
+function Meaning({ proof: { range, inquiry } }: { readonly proof: ProofSummary }) {
   return (
     <div id="meaning" class="pair">
       <Card title="What this proves">
@@ -124,6 +137,7 @@ function Meaning({ proof: { range } }: { readonly proof: ProofSummary }) {
             signature.
           </li>
           <li>The submitters named above signed these entries.</li>
+          {inquiry && <li>In this period, the ledger recorded no other entry that answers the question.</li>}
         </ul>
       </Card>
       <Card title="What it does not prove">
@@ -133,9 +147,11 @@ function Meaning({ proof: { range } }: { readonly proof: ProofSummary }) {
             That the names and teams of the submitters were their latest ones. The sender chose the records.
           </li>
           <li>
-            {range
-              ? `That there are no entries before index ${range[0]} or after ${range[1]}. Between them, none is missing.`
-              : 'That there are no other entries. The sender chose which ones to prove.'}
+            {inquiry
+              ? 'That every event was reported to the ledger. An event that was recorded late belongs to the later period.'
+              : range
+                ? `That there are no entries before index ${range[0]} or after ${range[1]}. Between them, none is missing.`
+                : 'That there are no other entries. The sender chose which ones to prove.'}
           </li>
         </ul>
       </Card>

@@ -5,6 +5,9 @@ import type { SignatureSuite } from '../../../src/crypto/suite.ts'
 import { errorMessage } from '../../../src/errors.ts'
 import { canonicalJson, type Json } from '../../../src/json.ts'
 import { policyAt, type Trusted } from '../../../src/light/client.ts'
+import { type ShownLeaf, verifyComplete } from '../../../src/light/complete.ts'
+import { type CompleteFile, decodeCompleteFile } from '../../../src/light/complete-file.ts'
+import { describeLateIndex } from '../../../src/light/complete-text.ts'
 import type { ProofPageData } from '../../../src/light/proof-page.ts'
 import { bundlesOf, decodeProofSet, type ProofSet } from '../../../src/light/proof-set.ts'
 import { describeRecorded } from '../../../src/light/recorded-text.ts'
@@ -15,6 +18,7 @@ import { cleanPolicyBytes } from '../../platform/policy-file.ts'
 import { EventRows } from './event-rows.ts'
 import { readGiven } from './given-files.ts'
 import {
+  type Answer,
   type Check,
   isVerified,
   type Listing,
@@ -41,6 +45,7 @@ interface OpenProof {
   readonly policy: Uint8Array | undefined
   readonly updates: Uint8Array | undefined
   readonly moreUpdates: readonly Uint8Array[] | undefined
+  readonly complete: CompleteFile | undefined
 }
 
 /** One verification. It is abandoned when another one, or another proof, takes its place. */
@@ -144,13 +149,18 @@ export class ProofSession {
       .then(() => this.#run === run && this.#show())
   }
 
-  async #verifyAll({ set, updates, moreUpdates }: OpenProof, policy: Uint8Array, run: Run): Promise<void> {
+  async #verifyAll(
+    { set, updates, moreUpdates, complete }: OpenProof,
+    policy: Uint8Array,
+    run: Run,
+  ): Promise<void> {
     const { now, pause } = this.#ports
     const suite = this.#ports.suite()
     // The events are shown before anything is verified.
     await pause()
     let pausedAt = now()
     let last: Proven | undefined
+    const shown: ShownLeaf[] = []
     for (const bundle of bundlesOf(set, policy, updates, moreUpdates)) {
       if (this.#run !== run) return
       const verdict = await verifyBundle(suite, bundle, { now: now() })
@@ -161,6 +171,7 @@ export class ProofSession {
         return
       }
       last = verdict.proves
+      if (complete) shown.push({ proven: last, payload: set.leaves.get(last.index)!.envelope.payload })
       run.recorded.set(last.index, describeRecorded(last))
       run.check = { by, state: 'running', done: run.recorded.size }
       if (this.#run === run && Math.abs(now() - pausedAt) > PAUSE_EVERY_MS) {
@@ -171,7 +182,18 @@ export class ProofSession {
     }
     const { cosigners, size } = last!
     const found = { cosigners: cosigners.map(({ name }) => name), size, fingerprint: fingerprintOf(policy) }
-    run.check = { by: run.check.by, state: 'passed', ...found, atMs: now() }
+    const { by } = run.check
+    try {
+      run.check = {
+        by,
+        state: 'passed',
+        ...found,
+        atMs: now(),
+        ...(complete && { answer: answerOf(complete, shown) }),
+      }
+    } catch (error) {
+      run.check = { by, state: 'failed', failedAt: 'list', reason: errorMessage(error) }
+    }
   }
 
   #show(): void {
@@ -198,11 +220,12 @@ export class ProofSession {
 
 /** Throws FormatError. */
 function openProof(
-  { proofs, policy: text, updates, moreUpdates, anchors }: ProofPageData,
+  { proofs, policy: text, updates, moreUpdates, anchors, complete: claimed }: ProofPageData,
   number: number,
 ): OpenProof {
   const set = decodeProofSet(canonicalJson(proofs as Json))
-  const rows = new EventRows(set)
+  const complete = claimed === undefined ? undefined : decodeCompleteFile(canonicalJson(claimed))
+  const rows = new EventRows(set, complete?.questions)
   const policy = text === undefined ? undefined : utf8(text)
   const { entries, certificate } = set
   const [first, last] = [entries[0]!, entries.at(-1)!]
@@ -214,6 +237,7 @@ function openProof(
     ...(last > first && last - first === entries.length - 1 && { range: [first, last] }),
     ...(policy && { fingerprint: fingerprintOf(policy) }),
     ...(anchors !== undefined && { hasAnchors: true }),
+    ...(complete && { inquiry: { questions: complete.questions, from: complete.from, to: complete.to } }),
   }
   const more = moreUpdates?.map((each) => fromBase64(each))
   return {
@@ -221,8 +245,24 @@ function openProof(
     set,
     rows,
     policy,
+    complete,
     moreUpdates: more,
     updates: updates === undefined ? undefined : fromBase64(updates),
+  }
+}
+
+/** Throws if the list is false. */
+function answerOf(file: CompleteFile, shown: readonly ShownLeaf[]): Answer {
+  const proven = verifyComplete(file, shown)
+  const { questions, list, notShown, events, otherEvents } = proven
+  const byQuestion = questions.map((_, i) => list.filter((listed) => listed.questions.includes(i)).length)
+  return {
+    listed: list.length,
+    byQuestion,
+    notShown: notShown.length,
+    events,
+    otherEvents,
+    late: describeLateIndex(proven),
   }
 }
 

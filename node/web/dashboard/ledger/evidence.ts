@@ -1,8 +1,10 @@
 import type { Json, JsonObject } from '../../../../src/json.ts'
 import { bundleFromTexts } from '../../../../src/light/bundle.ts'
 import { collectProofSet, type FinalEntry } from '../../../../src/light/collect-proof-set.ts'
+import { type CompleteFile, encodeCompleteFile } from '../../../../src/light/complete-file.ts'
 import { withProofs } from '../../../../src/light/proof-page.ts'
 import { proofSetOf } from '../../../../src/light/proof-set.ts'
+import type { EntryView } from '../../../api/results.ts'
 import { call } from './rpc.ts'
 
 const readSet = (bytes: Uint8Array) => JSON.parse(new TextDecoder().decode(bytes)) as JsonObject
@@ -13,18 +15,27 @@ export async function evidenceOfOne(id: string): Promise<string> {
   return withProofs(page, { proofs: readSet(proofSetOf(bundleFromTexts(texts))), policy: texts.policy })
 }
 
-/** @param onProgress receives the finished share, from 0 to 1 */
+export const untypedCall = call as (method: string, params: JsonObject) => Promise<Json>
+
+/**
+ * @param onProgress receives the finished share, from 0 to 1
+ * @param complete makes it a proof of completeness
+ */
 export async function evidenceOfMany(
-  entries: readonly FinalEntry[],
+  entries: readonly Pick<EntryView, keyof FinalEntry>[],
   onProgress: (share: number) => void,
+  complete?: CompleteFile,
 ): Promise<string> {
   const [certified, { policy }, page] = await Promise.all([
     call('checkpoint.get'),
     call('policy.get'),
     emptyPage(),
   ])
-  const covered = entries.filter(({ index }) => index < certified.size)
-  const untyped = call as (method: string, params: JsonObject) => Promise<Json>
-  const set = await collectProofSet(untyped, certified, covered, onProgress)
-  return withProofs(page, { proofs: readSet(set), policy })
+  const covered = entries.filter((view): view is FinalEntry => (view.index ?? Infinity) < certified.size)
+  const set = await collectProofSet(untypedCall, certified, covered, onProgress)
+  return withProofs(page, {
+    proofs: readSet(set),
+    policy,
+    ...(complete && { complete: readSet(encodeCompleteFile(complete)) }),
+  })
 }

@@ -1,12 +1,15 @@
-/** Saves a whole result: as a table, as JSON lines, or as evidence. */
+/** Saves a whole result: as a table, as JSON lines, as a proof, or as a proof of completeness. */
+
 import { useState } from 'preact/hooks'
 import { QUERY_LIMIT_MAX } from '../../../api/limits.ts'
 import type { EntryView } from '../../../api/results.ts'
 import { Icon } from '../components/index.ts'
+import { may } from '../ledger/access.ts'
 import { isBehind, type ListedEvent, listEvents } from '../ledger/events.ts'
 import { evidenceOfMany } from '../ledger/evidence.ts'
 import { save } from '../ledger/save.ts'
 import { count } from '../parts/format.ts'
+import { saveCompleteEvidence } from './complete-evidence.ts'
 import { csvOf } from './csv.ts'
 import { patiently } from './finding.ts'
 import { scan } from './scan.ts'
@@ -18,7 +21,7 @@ const ENTRIES_MAX = 10_000
 /** One page of evidence has room for so many, with their seals and submitters. */
 const PROVED_MAX = 1_000
 
-const WORDS = { csv: 'CSV', jsonl: 'JSON lines', html: 'proof' } as const
+const WORDS = { csv: 'CSV', jsonl: 'JSON lines', html: 'proof', complete: 'evidence' } as const
 type Form = keyof typeof WORDS
 const FORMS = Object.keys(WORDS) as Form[]
 
@@ -33,6 +36,7 @@ export function Export({ search, forms = FORMS, name = 'events' }: Props) {
   const [progress, setProgress] = useState<string>()
   const run = async (form: Form) => {
     try {
+      if (form === 'complete') return setProgress(await saveCompleteEvidence(name, search, setProgress))
       const { events, entries, isCut } = await collect(
         search,
         form === 'html' ? PROVED_MAX : ENTRIES_MAX,
@@ -40,10 +44,11 @@ export function Export({ search, forms = FORMS, name = 'events' }: Props) {
       )
       if (form === 'csv') save(`${name}.csv`, 'text/csv;charset=utf-8', csvOf(events))
       else if (form === 'jsonl') save(`${name}.jsonl`, 'application/jsonl', jsonLines(entries))
-      else
-        await saveEvidence(name, entries, (share) =>
-          setProgress(`${Math.floor(100 * share)} % of the proofs received …`),
-        )
+      else {
+        const onShare = (share: number) =>
+          setProgress(`${Math.floor(100 * share)} % of the proofs received …`)
+        save(`${name}.html`, 'text/html', await evidenceOfMany(entries, onShare))
+      }
       setProgress(isCut ? `Saved only the latest ${count(events.length, 'event')}.` : undefined)
     } catch (error) {
       setProgress((error as Error).message)
@@ -52,20 +57,27 @@ export function Export({ search, forms = FORMS, name = 'events' }: Props) {
   return (
     <>
       {progress !== undefined && <span role="status">{progress}</span>}
-      {forms.map((form) => (
-        <button
-          key={form}
-          type="button"
-          class={forms.length > 1 ? 'hint' : undefined}
-          onClick={() => run(form)}
-        >
-          <Icon name="download" />
-          <span>
-            <span class="verb">Save as </span>
-            {WORDS[form]}
-          </span>
-        </button>
-      ))}
+      {forms
+        .filter((form) => form !== 'complete' || may('read-all'))
+        .map((form) => (
+          <button
+            key={form}
+            type="button"
+            class={forms.length > 1 ? 'hint' : undefined}
+            title={
+              form === 'complete'
+                ? 'All matching events by their recorded time, with the proof that there are no others'
+                : undefined
+            }
+            onClick={() => run(form)}
+          >
+            <Icon name="download" />
+            <span>
+              <span class="verb">Save as </span>
+              {WORDS[form]}
+            </span>
+          </button>
+        ))}
     </>
   )
 }
@@ -100,18 +112,6 @@ async function* allEvents(search: EventSearch): AsyncGenerator<{ readonly events
     yield page
     cursor = page.next
   }
-}
-
-async function saveEvidence(
-  name: string,
-  entries: readonly EntryView[],
-  onProgress: (share: number) => void,
-): Promise<void> {
-  const placed = entries.flatMap((view) => {
-    const { index, height } = view
-    return index === undefined || height === undefined ? [] : [{ ...view, index, height }]
-  })
-  save(`${name}.html`, 'text/html', await evidenceOfMany(placed, onProgress))
 }
 
 const jsonLines = (entries: readonly EntryView[]) =>

@@ -1,0 +1,130 @@
+/** Says what a verified proof of completeness proves. The question comes before the answer, because the sender chose it. */
+
+import { formatInstant } from '../../../src/json.ts'
+import type { ProvenComplete } from '../../../src/light/complete.ts'
+import { answersIn } from '../../../src/light/complete-question.ts'
+import { describeLateIndex, describePeriod, describeQuestion } from '../../../src/light/complete-text.ts'
+import type { Asked } from '../../client/complete-asked.ts'
+import type { ProofRequest } from '../../client/fetch-proof.ts'
+import { counted, factSheet, shellWord, table } from '../../platform/text.ts'
+import { claimLines } from './entry.ts'
+import { longTermText } from './long-term.ts'
+import { bullets, encryptedText, type PolicyUsed, type ProvenEntry, setFacts } from './verdict.ts'
+
+export function questionFacts(complete: ProvenComplete): (readonly [string, string])[] {
+  const { questions, list, notShown, events } = complete
+  const answers = (i: number): string =>
+    counted(list.filter((each) => each.questions.includes(i)).length, 'entry', 'entries')
+  const entries = counted(list.length, 'entry', 'entries')
+  const answer =
+    list.length === 0
+      ? 'none'
+      : notShown.length > 0
+        ? `${entries}, of which the proof does not show ${notShown.length}`
+        : `${counted(events, 'event')} in ${entries}`
+  return [
+    ...questions.map(
+      (question, i) =>
+        ['Question', describeQuestion(question) + (questions.length > 1 ? `: ${answers(i)}` : '')] as const,
+    ),
+    ['Recorded', describePeriod(complete)],
+    ['Answer', answer],
+  ]
+}
+
+/** @param entries those of the proof set, with the epoch leaf */
+export function completeText(
+  complete: ProvenComplete,
+  entries: readonly ProvenEntry[],
+  policy: PolicyUsed,
+  asked: Asked | undefined,
+): string {
+  const { list, notShown, otherEvents } = complete
+  const proven = entries.map((entry) => entry.proven)
+  const byIndex = new Map(entries.map((entry) => [entry.proven.index, entry]))
+  const rows = list.map(({ index, time }) => {
+    const entry = byIndex.get(index)
+    return [
+      String(index),
+      formatInstant(time),
+      entry?.proven.submitter?.name ?? '-',
+      entry ? answerIn(entry, complete) : '(not shown)',
+    ]
+  })
+  const longTerm = longTermText(proven, policy.hasTimeStamp === true)
+  const late = describeLateIndex(complete)
+  const proves = [
+    `in this period, the ledger recorded no ${list.length > 0 ? 'other ' : ''}entry that answers the question.`,
+    ...(list.length > 0 ? ['the entries above are at these indexes of the ledger, and cannot change.'] : []),
+    ...longTerm.proves,
+  ]
+  const open = [
+    ...(asked === undefined
+      ? [
+          'that this is the question that you asked. To check that, give it with --source, --type, --subject, --submitter, --from and --to.',
+        ]
+      : asked.to === undefined
+        ? ['anything after the end of the period, which the sender chose. To check the end, give --to.']
+        : []),
+    ...(notShown.length > 0
+      ? ['what the entries that are not shown contain. They were pruned, or the sender left them out.']
+      : []),
+    'that the events are true, or that every event was reported. One that was recorded late belongs to the later period.',
+    ...longTerm.open,
+  ]
+  return [
+    notShown.length > 0
+      ? 'VERIFIED: THE LIST IS COMPLETE, BUT NOT ALL ITS ENTRIES ARE SHOWN'
+      : 'VERIFIED: NONE IS MISSING',
+    factSheet([...questionFacts(complete), ...setFacts(proven, policy)]),
+    rows.length > 0 && table(['INDEX', 'RECORDED', 'SUBMITTER', 'EVENT'], rows),
+    otherEvents > 0 && `These entries are batches that also hold ${counted(otherEvents, 'other event')}.`,
+    ...encryptedText(entries),
+    late,
+    `It proves:\n${bullets(proves)}`,
+    `It does not prove:\n${bullets(open)}`,
+  ]
+    .filter(Boolean)
+    .join('\n\n')
+}
+
+/** The first event of the entry that answers a question, and how many more do. */
+function answerIn({ proven, record }: ProvenEntry, { questions }: ProvenComplete): string {
+  if (proven.claims.length === 0) return record ?? proven.kind
+  const claims = answersIn({ ...proven, submitter: proven.submitter?.name }, questions)
+  if (claims.length === 0) return '(a batch in which no single event meets all conditions)'
+  return claimLines({ claims }, 1).join(', ')
+}
+
+/** Where a new proof differs from what its maker may expect. */
+export function completeWarnings(
+  { to, notShown, otherEvents }: ProvenComplete,
+  request: ProofRequest,
+): string[] {
+  const selection = 'complete' in request ? request : undefined
+  const warnings: string[] = []
+  if (to < (selection?.complete.to ?? to)) {
+    warnings.push(`The period is not over, so the proof ends now, at ${formatInstant(to - 1)}.`)
+  }
+  if (notShown.length > 0 && selection?.isListOnly === false) {
+    warnings.push(
+      `The node has pruned ${counted(notShown.length, 'listed entry', 'listed entries')}, which the proof cannot show.`,
+    )
+  }
+  if (otherEvents > 0) {
+    warnings.push(
+      `The proof also discloses ${counted(otherEvents, 'other event')}, because a batch is signed as a whole. --list-only discloses none.`,
+    )
+  }
+  return warnings
+}
+
+/** The options of `qat verify` that ask the proof's question, each after a space. Empty if they cannot express it. */
+export function questionArguments({ questions, from, to }: ProvenComplete): string {
+  const [question] = questions
+  if (questions.length > 1 || question!.payloadType !== undefined) return ''
+  const values = { ...question, ...(from > 0 && { from: formatInstant(from) }), to: formatInstant(to - 1) }
+  return Object.entries(values)
+    .map(([name, value]) => ` --${name} ${shellWord(value)}`)
+    .join('')
+}

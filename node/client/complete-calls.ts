@@ -1,0 +1,33 @@
+/** The calls and the waiting for a proof of completeness, with the library's retries, notices and signal. */
+import { OperationError } from '../platform/operation-error.ts'
+import type { Call } from './complete-epochs.ts'
+import { notify } from './notice.ts'
+import { pause } from './pause.ts'
+import { askUntil, type Target } from './rpc.ts'
+
+const CALL_MS = 15_000
+const RETRY_MS = 100
+const EPOCH_WAIT_MS_MAX = 60_000
+
+export function callsOf(node: Target): Call {
+  return (method, params) => askUntil(node, method, () => params, CALL_MS)
+}
+
+/** The deadline does not include the minute that a ledger may insist on between two requests. */
+export function waitForEpoch(node: Target, endMs: number): (waitMs: number) => Promise<void> {
+  let extraMs: number | undefined
+  return async (waitMs) => {
+    if (extraMs === undefined) {
+      extraMs = Math.min(waitMs, EPOCH_WAIT_MS_MAX)
+      const about = waitMs > 0 ? `, for about ${Math.ceil(waitMs / 1_000)} s` : ''
+      const message = `Waiting for the validators to sign the index of the newest entries${about}.`
+      notify(node, { code: 'closing-epoch', level: 'info', message })
+    }
+    if (performance.now() > endMs + extraMs) {
+      const message =
+        'The validators have not signed the index of the newest entries in time. "qat status" shows how far it reaches. Retry, or choose a period that ends earlier.'
+      throw new OperationError('timed-out', message)
+    }
+    await pause(RETRY_MS, node.signal)
+  }
+}

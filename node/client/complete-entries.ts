@@ -1,0 +1,117 @@
+/** Collects `complete.json` and the entries of a proof of completeness from one node. The caller verifies the result. Runs in browsers, too. */
+import { errorCode, isSendersFault } from '../../src/errors.ts'
+import { formatInstant } from '../../src/json.ts'
+import { inParallel } from '../../src/light/collect-proof-set.ts'
+import { type Listed, listComplete } from '../../src/light/complete.ts'
+import type { CompleteFile } from '../../src/light/complete-file.ts'
+import { PROOF_SET_LEAVES_MAX } from '../../src/limits.ts'
+import type { EntryView } from '../api/results.ts'
+import { WrongAnswer } from '../api/wrong-answer.ts'
+import { OperationError } from '../platform/operation-error.ts'
+import type { Asked } from './complete-asked.ts'
+import { type Call, closeEpoch, type FetchedEpochs, fetchEpochs } from './complete-epochs.ts'
+import { entryView, readReply } from './replies.ts'
+
+export interface CompleteSelection {
+  readonly complete: Asked
+  /** The proof has the list, but none of its entries. */
+  readonly isListOnly: boolean
+}
+
+export interface CompleteEntries {
+  readonly file: CompleteFile
+  /** The epoch leaf, and the listed entries that are not pruned. */
+  readonly entries: readonly EntryView[]
+}
+
+/** The proof set also needs genesis, the epoch leaf with its seal, and some submitters' records. */
+const ROOM_FOR_RECORDS = 100
+
+/**
+ * A period without an end, or with one in the future, ends now.
+ * @param onWait as for `closeEpoch`
+ */
+export async function selectComplete(
+  call: Call,
+  { complete: asked, isListOnly }: CompleteSelection,
+  onWait: (waitMs: number) => Promise<void>,
+): Promise<CompleteEntries> {
+  const until = asked.to !== undefined && asked.to <= Date.now() ? asked.to : undefined
+  const reach = await closeEpoch(call, until, onWait).catch((error: unknown) => {
+    if (errorCode(error) !== 'method-not-found') throw error
+    throw new OperationError(
+      'refused',
+      'This node is too old for proofs of completeness. Ask its operator to upgrade it.',
+    )
+  })
+  if (reach === undefined) throw notActive()
+  const [from, to] = [asked.from, until ?? Math.min(reach, asked.to ?? reach)]
+  if (from >= to)
+    throw new OperationError(
+      'usage',
+      `The period has not begun yet: it is ${formatInstant(to)} on the ledger.`,
+    )
+  const inquiry = { questions: [asked.question], from, to }
+  const fetched = await fetchEpochs(call, inquiry)
+  checkCovered(fetched, from)
+  const file = { ...inquiry, epochs: fetched.epochs }
+  const list = listOf(file)
+  if (fetched.leaf === undefined) throw new WrongAnswer('It names no epoch leaf.')
+  const shown = isListOnly ? [] : list
+  checkRoom(shown)
+  const get = async (index: number): Promise<EntryView> =>
+    readReply(await call('entry.get', { index }), entryView)
+  const entries = [await get(fetched.leaf)]
+  await inParallel(shown, async ({ index }) => {
+    try {
+      entries.push(await get(index))
+    } catch (error) {
+      // The entry stays in the list, and the verifier reports that it is not shown.
+      if (errorCode(error) !== 'pruned') throw error
+    }
+  })
+  return { file, entries: entries.sort((a, b) => a.index! - b.index!) }
+}
+
+function notActive(): OperationError {
+  const message =
+    'This ledger has no index for proofs of completeness. Its admins can turn that on, also for the past: qat ledger member rules'
+  return new OperationError('refused', message, { step: 'no-epochs' })
+}
+
+function checkCovered({ isActive, earliest, gone }: FetchedEpochs, from: number): void {
+  if (!isActive) throw notActive()
+  const lastGone = gone.at(-1)
+  if (lastGone) {
+    const [first, last, since] = [gone[0]!.number, lastGone.number, formatInstant(lastGone.after + 1)]
+    const which = first === last ? `epoch ${first}` : `${gone.length} epochs between ${first} and ${last}`
+    const message = `Retention has deleted the index of ${which}, so this period can no longer be proved. Choose one that begins at ${since} or later.`
+    throw new OperationError('not-found', message, {
+      gone: gone.map(({ number }) => number),
+      earliest: since,
+    })
+  }
+  if (from < earliest) {
+    const since = formatInstant(earliest)
+    const message = `The index of this ledger begins at ${since}, because earlier entries were pruned before it was turned on. Choose a period that begins then or later.`
+    throw new OperationError('not-found', message, { earliest: since })
+  }
+}
+
+function listOf(file: CompleteFile): Listed[] {
+  const last = file.epochs.at(-1)
+  if (!last) throw new WrongAnswer('It has no epoch of the period.')
+  try {
+    return listComplete(file, last.record)
+  } catch (cause) {
+    throw isSendersFault(cause) ? new WrongAnswer(cause.message, { cause }) : cause
+  }
+}
+
+/** Refuses before thousands of entries are fetched in vain. Each block with a shown entry adds its seal. */
+function checkRoom(shown: readonly Listed[]): void {
+  const leaves = shown.length + new Set(shown.map(({ time }) => time)).size
+  if (leaves + ROOM_FOR_RECORDS <= PROOF_SET_LEAVES_MAX) return
+  const message = `${shown.length} entries match. With their block seals, that is more than the ${PROOF_SET_LEAVES_MAX} records of one proof. Prove shorter periods, or only the list (qat prove --list-only).`
+  throw new OperationError('usage', message, { entries: shown.length })
+}
