@@ -46,7 +46,7 @@ func ParseCheckpoint(data []byte) (*Checkpoint, error) {
 }
 
 func parseSavedCheckpoint(data []byte) (*Checkpoint, error) {
-	text, err := strictText(data, maxNoteBytes)
+	text, err := strictText(withFinalNewline(data), maxNoteBytes)
 	if err != nil {
 		return nil, err
 	}

@@ -34,8 +34,9 @@ func (c Cosignature) Time() time.Time {
 type signatures struct {
 	policy    *Policy
 	origin    string
-	log       []uint64          // the times of the log's lines, in ascending order
+	log       []uint64          // the times of the log's lines
 	cosigners map[string]uint64 // the earliest time of each ML-DSA witness, by name
+	order     []string          // the names of cosigners, as in the certificate
 	twins     map[string]string // Ed25519 witnesses that signed, with the names of their ML-DSA witnesses
 }
 
@@ -45,7 +46,8 @@ func (p *Policy) verifyLines(n *note) (*signatures, error) {
 		return nil, undecided("wrong-origin", "the checkpoint is of the ledger %q, which is not in the policy", n.Origin)
 	}
 	s := &signatures{policy: p, origin: n.Origin, cosigners: map[string]uint64{}, twins: map[string]string{}}
-	signers := slices.Concat(p.logs, p.witnesses)
+	signers := slices.DeleteFunc(slices.Clone(p.logs), func(log policyKey) bool { return log.key.name != n.Origin })
+	signers = append(signers, p.witnesses...)
 	for _, line := range n.lines {
 		for _, signer := range signers {
 			if signer.key.keyRef != line.keyRef {
@@ -62,7 +64,6 @@ func (p *Policy) verifyLines(n *note) (*signatures, error) {
 			s.add(signer, twin, timestamp)
 		}
 	}
-	slices.Sort(s.log)
 	return s, nil
 }
 
@@ -71,10 +72,12 @@ func (s *signatures) add(signer policyKey, twin string, timestamp uint64) {
 	case twin != "":
 		s.twins[signer.name] = twin
 	case signer.name != "":
-		if earlier, signed := s.cosigners[signer.name]; !signed || timestamp < earlier {
-			s.cosigners[signer.name] = timestamp
+		earlier, signed := s.cosigners[signer.name]
+		if !signed {
+			earlier, s.order = timestamp, append(s.order, signer.name)
 		}
-	case signer.key.name == s.origin:
+		s.cosigners[signer.name] = min(earlier, timestamp)
+	default:
 		s.log = append(s.log, timestamp)
 	}
 }
@@ -141,11 +144,11 @@ func (s *signatures) holdIn(possible window) bool {
 
 // Certificate describes the verified signatures on the checkpoint of an entry.
 type Certificate struct {
-	// Cosigners count towards the policy's quorum, and Witnesses are the other signers that the policy names.
+	// Cosigners are the ledger's validators, and Witnesses are the other signers that the policy names.
 	Cosigners, Witnesses []Cosignature
 	// Misdated signers were left out, because their times are in the future or long before the entry's block.
 	Misdated []Cosignature
-	// RecordedBy is the time by which more than half of the cosigners had signed.
+	// RecordedBy is the time by which more than half of the signers that count towards the quorum had signed.
 	RecordedBy time.Time
 
 	// earlier are the signers by RecordedBy, in the order of their times.
@@ -178,27 +181,32 @@ func (s *signatures) describe(possible window) *Certificate {
 			counts[member] = counts[member] || counts[g.name]
 		}
 	}
+	validators, _ := s.policy.validators()
 	c := &Certificate{}
-	for _, witness := range s.policy.witnesses {
-		timestamp, signed := s.cosigners[witness.name]
-		switch line := (Cosignature{witness.name, timestamp}); {
-		case !signed:
-		case !possible.has(timestamp):
+	var counted []Cosignature
+	for _, name := range s.order {
+		line := Cosignature{name, s.cosigners[name]}
+		switch {
+		case !possible.has(line.Timestamp):
 			c.Misdated = append(c.Misdated, line)
-		case counts[witness.name]:
+			continue
+		case validators == nil || slices.Contains(validators.members, name):
 			c.Cosigners = append(c.Cosigners, line)
 		default:
 			c.Witnesses = append(c.Witnesses, line)
 		}
+		if counts[name] {
+			counted = append(counted, line)
+		}
 	}
-	byTime := slices.SortedStableFunc(slices.Values(c.Cosigners), func(a, b Cosignature) int {
-		return cmp.Compare(a.Timestamp, b.Timestamp)
-	})
-	if len(byTime) == 0 {
-		byTime = []Cosignature{{s.origin, s.log[slices.IndexFunc(s.log, possible.has)]}}
+	if len(counted) == 0 {
+		c.RecordedBy = Cosignature{Timestamp: s.log[slices.IndexFunc(s.log, possible.has)]}.Time()
+		return c
 	}
-	c.earlier = byTime[:len(byTime)/2+1]
-	c.RecordedBy = c.earlier[len(c.earlier)-1].Time()
+	slices.SortStableFunc(counted, func(a, b Cosignature) int { return cmp.Compare(a.Timestamp, b.Timestamp) })
+	median := counted[len(counted)/2]
+	c.RecordedBy = median.Time()
+	c.earlier = slices.DeleteFunc(counted, func(line Cosignature) bool { return line.Timestamp > median.Timestamp })
 	return c
 }
 

@@ -7,6 +7,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -23,7 +24,7 @@ const (
 	maxNoteBytes    = 262_144
 	maxNoteLines    = 80
 	maxPathHashes   = 63
-	maxProofBytes   = maxNoteBytes + 131_072
+	maxProofBytes   = maxNoteBytes
 	maxRecordsBytes = 196_608
 	maxPolicyBytes  = 524_288
 	maxUpdates      = 1_000
@@ -121,10 +122,11 @@ func strictText(data []byte, limit int) (string, error) {
 	return text, nil
 }
 
-// normalizeText undoes what editors do to a file that the user maintains: UTF-16, a byte order mark, CR LF, and a
-// missing or repeated final newline.
+// normalizeText undoes what editors do to a file that the user maintains: UTF-16, a byte order mark, and CR LF.
 func normalizeText(data []byte) []byte {
-	little, big := bytes.HasPrefix(data, []byte{0xff, 0xfe}), bytes.HasPrefix(data, []byte{0xfe, 0xff})
+	// Without a byte order mark, the zero byte of the first character gives UTF-16 away.
+	little := bytes.HasPrefix(data, []byte{0xff, 0xfe}) || len(data) > 1 && data[0] != 0 && data[1] == 0
+	big := bytes.HasPrefix(data, []byte{0xfe, 0xff}) || len(data) > 1 && data[0] == 0 && data[1] != 0
 	if (little || big) && len(data)%2 == 0 {
 		units := make([]uint16, len(data)/2)
 		for i := range units {
@@ -138,9 +140,12 @@ func normalizeText(data []byte) []byte {
 	}
 	data = bytes.TrimPrefix(data, []byte("\ufeff"))
 	data = bytes.ReplaceAll(data, []byte("\r\n"), []byte("\n"))
-	data = bytes.TrimRight(bytes.ReplaceAll(data, []byte("\r"), []byte("\n")), "\n")
-	if len(data) == 0 {
-		return nil
+	return bytes.ReplaceAll(data, []byte("\r"), []byte("\n"))
+}
+
+func withFinalNewline(data []byte) []byte {
+	if len(data) == 0 || bytes.HasSuffix(data, []byte("\n")) {
+		return data
 	}
-	return append(data, '\n')
+	return append(slices.Clip(data), '\n')
 }

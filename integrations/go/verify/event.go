@@ -66,7 +66,7 @@ func readEvent(v ijson.Value) Event {
 		}
 	}
 	for _, name := range o.Names() {
-		if name == "data" || name == "data_base64" {
+		if name == "data" || name == "data_base64" || !present(name) {
 			continue
 		}
 		if !attributeName.MatchString(name) {
@@ -93,7 +93,7 @@ func isEventTime(text string) bool {
 
 func checkAttribute(v ijson.Value) {
 	switch v.Kind() {
-	case 'n', 't', 'f':
+	case 't', 'f':
 	case '0':
 		n, err := strconv.ParseFloat(string(v.Raw()), 64)
 		if err != nil || n != math.Trunc(n) || n < math.MinInt32 || n > math.MaxInt32 {

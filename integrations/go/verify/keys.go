@@ -85,7 +85,8 @@ func ReadKeys(path string) ([]Key, error) {
 	return parseUserFile(path, maxKeysBytes, parseKeys)
 }
 
-// ParseKeys reads public keys: a JWK, a list or set of JWKs, PEM, or the output of "qat ledger member list --json".
+// ParseKeys reads public keys: a JWK, a list or set of JWKs, PEM, or the submitters in the output of
+// "qat ledger member list --json".
 func ParseKeys(data []byte) ([]Key, error) {
 	keys, err := parseKeys(data)
 	return keys, malformed("the list of keys", err)
@@ -114,9 +115,9 @@ func parseJSONKeys(data []byte) (keys []Key, err error) {
 	if list.Kind() != '[' {
 		o := list.Object()
 		if members := o.Get("members"); members.Exists() {
-			for member := range members.Items(0, maxKeysBytes) {
-				if key := member.Object().Get("key"); key.Exists() {
-					keys = append(keys, readJWK(key.Object()))
+			for item := range members.Items(0, maxKeysBytes) {
+				if member := item.Object(); member.Get("kind").Str() == "submitter" {
+					keys = append(keys, readJWK(member.Get("key").Object()))
 				}
 			}
 			return keys, o.Err()

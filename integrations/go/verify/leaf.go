@@ -8,8 +8,6 @@ import (
 	"quantum-audit-trail.example/qat/internal/ijson"
 )
 
-const maxValidators = 15
-
 // Kind says what a leaf of the ledger is.
 type Kind string
 
@@ -119,13 +117,13 @@ func (l *leaf) readEntry(v ijson.Value) {
 func (l *leaf) readGenesis(o ijson.Object) {
 	o.Only("adminQuorum", "cosigners", "ledger", "limits", "members", "time")
 	o.Get("adminQuorum").Between(1, maxSignatures)
-	o.Get("cosigners").Between(1, maxValidators)
+	o.Get("cosigners").Whole()
 	l.ledger = readOrigin(o.Get("ledger"))
 	limits := o.Get("limits").Object().Only("blockBytes", "blockEntries", "clockSkewMs")
 	limits.Get("blockBytes").Between(131_074, 4_194_304)
 	limits.Get("blockEntries").Between(1, 4_096)
 	l.clockSkew = time.Duration(limits.Get("clockSkewMs").Between(1, 86_400_000)) * time.Millisecond
-	for item := range o.Get("members").Items(0, 4_096) {
+	for item := range o.Get("members").Items(1, 4_096) {
 		readHash(item)
 	}
 	readInstant(o.Get("time"))
@@ -136,7 +134,7 @@ func (l *leaf) readSeal(o ijson.Object) {
 	readHash(o.Get("entriesRoot"))
 	readHash(o.Get("previous"))
 	o.Get("term").Whole()
-	l.ledger = readOrigin(o.Get("ledger"))
+	l.ledger = o.Get("ledger").Text(191)
 	l.seal = &seal{
 		firstIndex: o.Get("firstIndex").Whole(),
 		count:      o.Get("count").Whole(),

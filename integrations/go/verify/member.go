@@ -12,7 +12,7 @@ var (
 	namePattern   = regexp.MustCompile(`^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$`)
 	reservedNames = []string{"genesis", "validators", "all", "any", "group", "log", "none", "quorum", "witness"}
 	visibleASCII  = regexp.MustCompile(`^[!-~]+$`)
-	urlPattern    = regexp.MustCompile(`^https?://[!-~]+$`)
+	urlPattern    = regexp.MustCompile(`^https?://[^\s\p{Z}\x{feff}]+$`)
 )
 
 // member has the parts of a member record (section 7) that proofs depend on.

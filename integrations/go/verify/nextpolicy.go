@@ -21,7 +21,9 @@ func (p *Policy) next(origin string, c *change) (*Policy, error) {
 	}
 	if c.put == nil {
 		delete(validators, c.remove)
-	} else if c.put.kind == "validator" {
+	} else if c.put.kind != "validator" {
+		delete(validators, c.put.name)
+	} else {
 		label := c.put.name
 		if known := validators[label]; known != nil {
 			label = known.witness.name
@@ -34,10 +36,13 @@ func (p *Policy) next(origin string, c *change) (*Policy, error) {
 		return nil, badPolicy("it leaves a validator of a hybrid ledger without an Ed25519 key")
 	}
 	rename := func(name string) string {
-		if name == current.name {
-			return next.quorum
+		switch {
+		case name != current.name:
+			return name
+		case p.hasGroup(hybridGroup):
+			return next.groups[0].name
 		}
-		return name
+		return next.quorum
 	}
 	next.logs = append(next.logs, others.logs...)
 	next.witnesses = append(next.witnesses, others.witnesses...)

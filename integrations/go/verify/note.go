@@ -24,8 +24,8 @@ func parseCheckpoint(text string) (Checkpoint, error) {
 	if len(lines) != 4 || lines[3] != "" {
 		return Checkpoint{}, errors.New("a checkpoint must have exactly three lines")
 	}
-	if lines[0] == "" || len(lines[0]) > 255 {
-		return Checkpoint{}, errors.New("the origin of a checkpoint must have 1 to 255 bytes")
+	if lines[0] == "" {
+		return Checkpoint{}, errors.New("the origin of the checkpoint is empty")
 	}
 	size, ok := parseDecimal(lines[1])
 	if !ok {
@@ -106,8 +106,8 @@ func parseInclusionProof(data []byte) (*inclusionProof, error) {
 	}
 	line := next()
 	if extra, found := strings.CutPrefix(line, "extra "); found {
-		if _, ok := decode64(base64.StdEncoding, extra); !ok {
-			return nil, errors.New("its extra line is not canonical base64")
+		if _, ok := decode64(base64.StdEncoding, extra); !ok || extra == "" {
+			return nil, errors.New("its extra line is empty or not canonical base64")
 		}
 		line = next()
 	}

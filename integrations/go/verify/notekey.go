@@ -5,8 +5,10 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/binary"
+	"encoding/hex"
 	"errors"
 	"fmt"
+	"math"
 	"strings"
 
 	"filippo.io/mldsa"
@@ -43,12 +45,17 @@ func parseNoteKey(text string) (noteKey, error) {
 		return noteKey{}, errors.New("the verifier key is malformed")
 	}
 	key := newNoteKey(name, data[0], data[1:])
-	switch {
-	case key.algorithm == typeMLDSA44 && (len(key.public) != mldsa.MLDSA44PublicKeySize || len(name) > 255):
+	if key.algorithm != typeMLDSA44 {
+		// Other types may derive their ids in other ways.
+		stated, err := hex.DecodeString(id)
+		if err != nil {
+			return noteKey{}, errors.New("the id of the verifier key is not hex")
+		}
+		key.id = [4]byte(stated)
+	} else if len(key.public) != mldsa.MLDSA44PublicKeySize {
 		return noteKey{}, errors.New("the verifier key is not a valid ML-DSA-44 key")
-	case key.algorithm == typeEd25519Cosignature && len(key.public) != ed25519.PublicKeySize:
-		return noteKey{}, errors.New("the verifier key is not a valid Ed25519 key")
-	case key.String() != text:
+	}
+	if key.String() != text {
 		return noteKey{}, errors.New("the id of the verifier key does not match its name and public key")
 	}
 	return key, nil
@@ -60,7 +67,7 @@ func (k noteKey) verify(c Checkpoint, line []byte) (uint64, error) {
 	if k.algorithm == typeEd25519Cosignature {
 		size = ed25519.SignatureSize
 	}
-	if len(line) != 8+size || binary.BigEndian.Uint64(line) == 0 {
+	if len(line) != 8+size || k.algorithm == typeMLDSA44 && binary.BigEndian.Uint64(line) == 0 {
 		return 0, malformed("the certificate", fmt.Errorf("the line of %s has a wrong length, or the time 0", k.name))
 	}
 	timestamp := binary.BigEndian.Uint64(line)
@@ -72,7 +79,11 @@ func (k noteKey) verify(c Checkpoint, line []byte) (uint64, error) {
 
 func (k noteKey) verifies(c Checkpoint, timestamp uint64, signature []byte) bool {
 	if k.algorithm == typeEd25519Cosignature {
-		return ed25519.Verify([]byte(k.public), fmt.Appendf(nil, "cosignature/v1\ntime %d\n%s", timestamp, c), signature)
+		return len(k.public) == ed25519.PublicKeySize &&
+			ed25519.Verify([]byte(k.public), fmt.Appendf(nil, "cosignature/v1\ntime %d\n%s", timestamp, c), signature)
+	}
+	if len(k.name) > math.MaxUint8 || len(c.Origin) > math.MaxUint8 {
+		return false
 	}
 	message := []byte("subtree/v1\n\x00")
 	message = append(append(message, byte(len(k.name))), k.name...)

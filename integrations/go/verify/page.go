@@ -26,7 +26,7 @@ func openPage(page []byte) (source, error) {
 		setFile:    o.Get("proofs").Object().Canonical(),
 		policyFile: []byte(o.Get("policy").Str()),
 	}
-	if updates := o.Get("updates"); updates.Exists() {
+	if updates := o.Get("updates"); updates.Exists() && updates.Kind() != 'n' {
 		files[updatesFile] = read64(updates, base64.StdEncoding)
 	}
 	if more := o.Get("moreUpdates"); more.Exists() {
@@ -36,7 +36,7 @@ func openPage(page []byte) (source, error) {
 			files[updatesFileName(number)] = read64(item, base64.StdEncoding)
 		}
 	}
-	if anchors := o.Get("anchors"); anchors.Exists() {
+	if anchors := o.Get("anchors"); anchors.Kind() == '"' {
 		files[anchorsFile] = []byte(anchors.Str())
 	}
 	if complete := o.Get("complete"); complete.Exists() {

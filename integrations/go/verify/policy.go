@@ -1,6 +1,7 @@
 package verify
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"slices"
@@ -40,7 +41,21 @@ type group struct {
 // ReadPolicy reads a policy file, which must come from somebody you trust and not from the proof.
 // Unlike [ParsePolicy], it accepts the file as editors save it: with CR LF, a byte order mark, or in UTF-16.
 func ReadPolicy(path string) (*Policy, error) {
-	return parseUserFile(path, maxPolicyBytes, parsePolicy)
+	return parseUserFile(path, maxPolicyBytes, parseEditedPolicy)
+}
+
+// parseEditedPolicy accepts a missing final newline, unless truncation could have changed the quorum.
+func parseEditedPolicy(data []byte) (*Policy, error) {
+	p, err := parsePolicy(withFinalNewline(data))
+	if err != nil || bytes.HasSuffix(data, []byte("\n")) {
+		return p, err
+	}
+	isLonger := func(name string) bool { return name != p.quorum && strings.HasPrefix(name, p.quorum) }
+	if slices.ContainsFunc(p.groups, func(g group) bool { return isLonger(g.name) }) ||
+		slices.ContainsFunc(p.witnesses, func(w policyKey) bool { return isLonger(w.name) }) {
+		return nil, errors.New("it does not end with a newline, and may be truncated within the name of its quorum")
+	}
+	return p, nil
 }
 
 // ParsePolicy parses a trust policy.

@@ -6,8 +6,10 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 )
 
 // The files of a proof (section 9).
@@ -28,20 +30,46 @@ const (
 	MaxFileBytes = 134_217_728
 )
 
+// fileLimits has the limit on the size of each file that a proof can have.
+var fileLimits = func() map[string]int {
+	limits := map[string]int{
+		entryFile: maxLeafBytes, proofFile: maxProofBytes, recordsFile: maxRecordsBytes, setFile: maxSetBytes,
+		policyFile: maxPolicyBytes, anchorsFile: maxAnchorsBytes, completeFile: maxCompleteBytes,
+	}
+	for number := 1; number <= maxUpdatesFiles; number++ {
+		limits[updatesFileName(number)] = maxUpdatesBytes
+	}
+	return limits
+}()
+
 // Proof is what "qat prove" wrote: a directory, a ZIP archive or an HTML page. Nothing in it is trusted before
 // [Proof.Verify] has succeeded.
 type Proof struct {
 	name  string
-	files source
+	files map[string][]byte
 }
 
 // source returns a file of a proof. The error for a missing file is [fs.ErrNotExist].
 type source func(name string, limit int) ([]byte, error)
 
-// Open opens the proof at path. The files of a directory are read when the proof is verified.
+// load reads the files that belong to a proof, and ignores all others.
+func load(name string, read source) (*Proof, error) {
+	p := &Proof{name, map[string][]byte{}}
+	for _, file := range slices.Sorted(maps.Keys(fileLimits)) {
+		data, err := read(file, fileLimits[file])
+		if err == nil {
+			p.files[file] = data
+		} else if !errors.Is(err, fs.ErrNotExist) {
+			return nil, malformed(filepath.Join(name, file), err)
+		}
+	}
+	return p, nil
+}
+
+// Open opens the proof at path.
 func Open(path string) (*Proof, error) {
 	if info, err := os.Stat(path); err == nil && info.IsDir() {
-		return &Proof{path, directory(path)}, nil
+		return load(path, directory(path))
 	}
 	data, err := readFile(path, MaxFileBytes)
 	if err != nil {
@@ -68,7 +96,7 @@ func unpack(name string, data []byte) (*Proof, error) {
 	if err != nil {
 		return nil, malformed(name, err)
 	}
-	return &Proof{name, files}, nil
+	return load(name, files)
 }
 
 func directory(dir string) source {
@@ -95,33 +123,32 @@ func inMemory(files map[string][]byte) source {
 	}
 }
 
-// parseFile reads and parses one file of the proof. The error for a missing file matches [fs.ErrNotExist].
-func parseFile[T any](p *Proof, name string, limit int, parse func([]byte) (T, error)) (value T, err error) {
-	data, err := p.files(name, limit)
-	if err == nil {
-		value, err = parse(data)
+// parseFile parses one file of the proof. The error for a missing file matches [fs.ErrNotExist].
+func parseFile[T any](p *Proof, name string, parse func([]byte) (T, error)) (value T, err error) {
+	err = fs.ErrNotExist
+	if p.has(name) {
+		value, err = parse(p.files[name])
 	}
 	return value, malformed(filepath.Join(p.name, name), err)
 }
 
 // parseOptional is like parseFile, but returns the zero value for a missing file.
-func parseOptional[T any](p *Proof, name string, limit int, parse func([]byte) (T, error)) (T, error) {
-	value, err := parseFile(p, name, limit, parse)
-	if errors.Is(err, fs.ErrNotExist) {
-		err = nil
+func parseOptional[T any](p *Proof, name string, parse func([]byte) (T, error)) (value T, err error) {
+	if !p.has(name) {
+		return value, nil
 	}
-	return value, err
+	return parseFile(p, name, parse)
 }
 
 func (p *Proof) has(name string) bool {
-	_, err := p.files(name, 0)
-	return !errors.Is(err, fs.ErrNotExist)
+	_, found := p.files[name]
+	return found
 }
 
 // BundledPolicy returns the policy that came with the proof. Only the sender vouches for it: anybody can create a
 // ledger of any name, and a proof that is consistent with its policy.
 func (p *Proof) BundledPolicy() (*Policy, error) {
-	return parseFile(p, policyFile, maxPolicyBytes, parsePolicy)
+	return parseFile(p, policyFile, parsePolicy)
 }
 
 func (p *Proof) readEvidence() (evidence, error) {
@@ -129,7 +156,7 @@ func (p *Proof) readEvidence() (evidence, error) {
 	case isSet && isBundle:
 		return nil, malformed(p.name, fmt.Errorf("it contains both %s and the files of a single entry", setFile))
 	case isSet:
-		return parseFile(p, setFile, maxSetBytes, parseSet)
+		return parseFile(p, setFile, parseSet)
 	case isBundle:
 		return p.readBundle()
 	}
@@ -138,13 +165,13 @@ func (p *Proof) readEvidence() (evidence, error) {
 
 func (p *Proof) readBundle() (b *bundle, err error) {
 	b = &bundle{}
-	if b.entry, err = parseFile(p, entryFile, maxLeafBytes, parseLeaf); err != nil {
+	if b.entry, err = parseFile(p, entryFile, parseLeaf); err != nil {
 		return nil, err
 	}
-	if b.proof, err = parseFile(p, proofFile, maxProofBytes, parseInclusionProof); err != nil {
+	if b.proof, err = parseFile(p, proofFile, parseInclusionProof); err != nil {
 		return nil, err
 	}
-	b.records, err = parseOptional(p, recordsFile, maxRecordsBytes, parseRecords)
+	b.records, err = parseOptional(p, recordsFile, parseRecords)
 	return b, err
 }
 
@@ -164,7 +191,7 @@ func (p *Proof) readUpdates() (all []update, err error) {
 		if number > 1 && !p.has(updatesFileName(number-1)) {
 			return nil, malformed(p.name, fmt.Errorf("it has %s, but lacks %s", name, updatesFileName(number-1)))
 		}
-		updates, err := parseFile(p, name, maxUpdatesBytes, parseUpdates)
+		updates, err := parseFile(p, name, parseUpdates)
 		if err != nil {
 			return nil, err
 		}

@@ -92,13 +92,13 @@ func (r *records) check(entry *placed, origin string) error {
 	if r.seal.index != block.firstIndex+block.count || entry.index < block.firstIndex || entry.index > r.seal.index {
 		return invalid("out-of-range", "the seal is not that of the block of entry %d", entry.index)
 	}
-	for _, record := range []*placed{r.genesis, r.seal, r.submitter, entry} {
+	for _, record := range []*placed{r.genesis, r.seal, r.submitter} {
 		if record != nil && record.ledger != "" && record.ledger != origin {
 			return invalid("wrong-ledger", "leaf %d is of the ledger %q", record.index, record.ledger)
 		}
 	}
 	for _, event := range entry.events {
-		if event.ledger != "" && event.ledger != origin {
+		if entry.kind == KindEntry && event.ledger != "" && event.ledger != origin {
 			return invalid("wrong-ledger", "entry %d has an event for the ledger %q", entry.index, event.ledger)
 		}
 	}
@@ -136,9 +136,9 @@ func (r *records) bound(recorded *Recorded, c *Certificate, now time.Time) error
 		return aheadOfClock("the time of the block seal", now)
 	}
 	// A timestamp is rounded down, so the signature was made before the next second.
-	first, last := c.earlier[0].Time(), c.RecordedBy.Add(time.Second)
-	recorded.Within = max(r.genesis.clockSkew, recorded.Time.Sub(first), last.Sub(recorded.Time))
+	recorded.Within = max(r.genesis.clockSkew, c.RecordedBy.Add(time.Second).Sub(recorded.Time), recorded.Time.Sub(c.RecordedBy))
 	for _, signer := range c.earlier {
+		recorded.Within = max(recorded.Within, recorded.Time.Sub(signer.Time()))
 		recorded.SignedBy = append(recorded.SignedBy, signer.Name)
 	}
 	return nil

@@ -80,7 +80,7 @@ func (p *Proof) Verify(options Options) (*Result, error) {
 	if err != nil {
 		return nil, err
 	}
-	complete, err := parseOptional(p, completeFile, maxCompleteBytes, parseComplete)
+	complete, err := parseOptional(p, completeFile, parseComplete)
 	if err != nil {
 		return nil, err
 	}
@@ -137,7 +137,7 @@ func newVerifier(options Options) *verifier {
 }
 
 func (v *verifier) trustCheckpoint(p *Proof, n *note) error {
-	anchors, err := parseOptional(p, anchorsFile, maxAnchorsBytes, parseAnchors)
+	anchors, err := parseOptional(p, anchorsFile, parseAnchors)
 	if err != nil {
 		return err
 	}

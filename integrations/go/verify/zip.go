@@ -30,7 +30,7 @@ type zipFile struct {
 }
 
 // openZIP finds the one directory of the archive that has a proof. Nothing is written to disk, and a file is
-// decompressed only when it is needed, up to its limit.
+// decompressed only up to its limit.
 func openZIP(data []byte) (source, error) {
 	files, err := listZIP(data)
 	if err != nil {
@@ -40,7 +40,7 @@ func openZIP(data []byte) (source, error) {
 	proofs := map[string]bool{}
 	for fullName := range files {
 		parent, name := path.Split(fullName)
-		if (name == entryFile || name == setFile) && strings.Count(parent, "/") <= 1 {
+		if fileLimits[name] > 0 && parent != "/" && strings.Count(parent, "/") <= 1 {
 			dir, proofs[parent] = parent, true
 		}
 	}
@@ -71,6 +71,9 @@ func listZIP(data []byte) (map[string]zipFile, error) {
 	if start+size != uint64(len(data)-endRecordBytes) || size > maxCentralBytes {
 		return nil, errors.New("its central directory is misplaced or too large")
 	}
+	if le.Uint32(end[4:]) != 0 || int(le.Uint16(end[8:])) != count {
+		return nil, errors.New("it is a part of a split archive")
+	}
 	archive, err := zip.NewReader(bytes.NewReader(data), int64(len(data)))
 	if err != nil {
 		return nil, err
@@ -80,6 +83,9 @@ func listZIP(data []byte) (map[string]zipFile, error) {
 	for _, file := range archive.File {
 		if _, seen := files[file.Name]; seen {
 			return nil, fmt.Errorf("two files are named %.100q", file.Name)
+		}
+		if file.Flags&flagEncrypted != 0 {
+			return nil, fmt.Errorf("%.100q is encrypted", file.Name)
 		}
 		offset, err := file.DataOffset()
 		packed, after, ok := cutLocalFile(rest, &file.FileHeader, offset-int64(int(start)-len(rest)))
@@ -124,8 +130,8 @@ func (f zipFile) unpack(limit int) ([]byte, error) {
 	if f.UncompressedSize64 > uint64(limit) {
 		return nil, tooLarge(limit)
 	}
-	if f.Flags&flagEncrypted != 0 || f.Method != zip.Store && f.Method != zip.Deflate {
-		return nil, errors.New("it is encrypted, or compressed by another method than deflate")
+	if f.Method != zip.Store && f.Method != zip.Deflate {
+		return nil, errors.New("it is compressed by another method than deflate")
 	}
 	packed := bytes.NewReader(f.packed)
 	var content io.Reader = packed

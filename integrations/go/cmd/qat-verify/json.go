@@ -77,7 +77,7 @@ func entryJSON(entry verify.Entry, events []verify.Event) object {
 	if r := entry.Recorded; r != nil {
 		recorded := object{"height": r.Height, "proposer": r.Proposer, "time": r.Time.Format(verify.InstantLayout)}
 		if entry.Certificate != nil {
-			recorded["signedBy"], recorded["withinMs"] = r.SignedBy, r.Within.Milliseconds()
+			recorded["signedBy"], recorded["withinMs"] = append([]string{}, r.SignedBy...), r.Within.Milliseconds()
 		}
 		o["recorded"] = recorded
 	}

@@ -24,7 +24,7 @@ const (
 )
 
 // severity orders the exit codes of several proofs, of which the last in this list is returned.
-var severity = []int{exitVerified, exitNotShown, exitUndecided, exitFile, exitInvalid}
+var severity = []int{exitVerified, exitNotShown, exitFile, exitUndecided, exitInvalid}
 
 //go:embed usage.txt
 var usage string

@@ -142,7 +142,7 @@ func (t table) entry(entry verify.Entry, a *arguments) {
 	t.row("Index", entry.Index)
 	t.row("Recorded", recordedAt(entry))
 	if r := entry.Recorded; r != nil && entry.Certificate != nil {
-		t.row("", fmt.Sprintf("in block %d, within %s of the clocks of %s", r.Height, within(entry), strings.Join(r.SignedBy, ", ")))
+		t.row("", fmt.Sprintf("in block %d, within %s of the clocks of %s", r.Height, within(entry), cmp.Or(strings.Join(r.SignedBy, ", "), "the log")))
 	}
 	signer := "key " + strings.Join(entry.KeyIDs, ", ")
 	if s := entry.Submitter; s != nil {

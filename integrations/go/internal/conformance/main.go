@@ -19,11 +19,12 @@ type testCase struct {
 }
 
 type answer struct {
-	Name    string  `json:"name"`
-	Verdict string  `json:"verdict"`
-	Code    string  `json:"code,omitempty"`
-	Message string  `json:"message,omitempty"`
-	Entries []entry `json:"entries,omitzero"`
+	Name    string   `json:"name"`
+	Verdict string   `json:"verdict"`
+	Code    string   `json:"code,omitempty"`
+	Message string   `json:"message,omitempty"`
+	Entries []entry  `json:"entries,omitzero"`
+	Listed  []uint64 `json:"listed,omitzero"`
 }
 
 type entry struct {
@@ -86,6 +87,12 @@ func (c testCase) answer(dir string) answer {
 		log.Fatalf("%s: %v", c.Name, err)
 	}
 	a := answer{Name: c.Name, Verdict: "valid", Entries: []entry{}}
+	if c := result.Completeness; c != nil {
+		a.Listed = []uint64{}
+		for _, listed := range c.List {
+			a.Listed = append(a.Listed, listed.Index)
+		}
+	}
 	for _, proved := range result.Entries {
 		e := entry{Index: proved.Index, ID: proved.ID}
 		if proved.Certificate != nil {
