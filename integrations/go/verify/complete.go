@@ -68,7 +68,7 @@ func parseComplete(data []byte) (*completeProof, error) {
 }
 
 // verify is steps 2 to 7 of section 17. The leaves have been verified with their records.
-func (c *completeProof) verify(leaves []proven) (*Completeness, error) {
+func (c *completeProof) verify(origin string, leaves []proven) (*Completeness, error) {
 	var epochLeaves []*placed
 	shown := map[uint64]proven{}
 	for _, item := range leaves {
@@ -80,6 +80,9 @@ func (c *completeProof) verify(leaves []proven) (*Completeness, error) {
 	}
 	if len(epochLeaves) != 1 {
 		return nil, invalid("incomplete", "a proof of completeness needs exactly one epoch leaf, and this has %d", len(epochLeaves))
+	}
+	if ledger := epochLeaves[0].ledger; ledger != origin {
+		return nil, invalid("incomplete", "its epoch leaf is of the ledger %q", ledger)
 	}
 	if err := c.checkChain(epochLeaves[0].epoch); err != nil {
 		return nil, err

@@ -107,7 +107,7 @@ func (p *Proof) Verify(options Options) (*Result, error) {
 		}
 	}
 	if complete != nil {
-		if v.result.Completeness, err = complete.verify(leaves); err != nil {
+		if v.result.Completeness, err = complete.verify(v.result.Checkpoint.Origin, leaves); err != nil {
 			return nil, err
 		}
 	}
