@@ -3,13 +3,15 @@
  * with a long past, and measures throughput, proofs, restart, memory and `qat node fsck`.
  */
 import { rm } from 'node:fs/promises'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import { useNativeCode } from '../node/crypto/native.ts'
+import { STORE_VERSION } from '../node/store/keys.ts'
 import type { Bench } from './bench/bench.ts'
 import { closedLoopOf } from './bench/closed-loops.ts'
 import { BenchCluster } from './bench/cluster.ts'
 import { conclude } from './bench/conclude.ts'
 import { round, significant } from './bench/figures.ts'
+import { flatCost } from './bench/flat-cost.ts'
 import { type Close, inFolder } from './bench/folder.ts'
 import { fsckRate } from './bench/fsck-rate.ts'
 import { mappedMiB, peakRssMiB } from './bench/meters.ts'
@@ -17,18 +19,28 @@ import { ENTRIES_MAX, foundWithPast } from './bench/past.ts'
 import { measureProofs } from './bench/proofs.ts'
 import { measureRestart } from './bench/restart.ts'
 import { measureSearches } from './bench/searches.ts'
+import { storeAlone } from './bench/store-alone.ts'
 import { verifyRate } from './bench/verify-rate.ts'
 import { NODES, SINGLE } from './bench/workload.ts'
 import { main, parseCommandLine, wholeNumber } from './support/command-line.ts'
 import { type Line, statusLine } from './support/terminal.ts'
 
 const HELP = `npm run bench:growth -- [--leaves N] [--small N] [--seconds S] [--json] [--out DIR]
+npm run bench:growth -- --events N [--small N] [--seconds S] [--data DIR]
+npm run bench:growth -- --keys N [--layout 5]
 
 Measures four nodes whose ledger has a short past, then four with a long one, in the same run. The past is signed for
 real: a million leaves take some ten minutes of two cores, and 10 GB, which the four nodes share.
 
+With --events, it measures one node whose past has events in batches of 32. Ten million take 9 GB. With --keys, it
+measures the index of events alone. A hundred million keys take 6 GB.
+
   --leaves N     leaves of the long past (1000000)
-  --small N      leaves of the short one (10000)
+  --small N      leaves of the short one (10000), or its events (100000)
+  --events N     events of the long past
+  --data DIR     with --events: keep both ledgers in DIR, and use them again in later runs
+  --keys N       keys to write
+  --layout N     with --keys: the layout of the store (${STORE_VERSION}); layout 5 has the keys in LevelDB
   --seconds S    of load at each size (30)
   --clients N    clients for each node (256)
   --json         one line of JSON at the end, on standard output; other output goes to standard error
@@ -42,14 +54,18 @@ const RAMP_SECONDS = 3
 const BLOCK_ENTRIES = 256
 const READY_MS = 180_000
 
-await main(HELP, readOptions, growth)
+await main(HELP, readOptions, (options) => (options.events || options.keys ? storeGrowth : growth)(options))
 
 function readOptions(args: readonly string[]) {
   const text = (fallback: string) => ({ type: 'string', default: fallback }) as const
   const values = parseCommandLine(args, {
     out: { type: 'string' },
     leaves: text('1000000'),
-    small: text('10000'),
+    small: { type: 'string' },
+    events: { type: 'string' },
+    data: { type: 'string' },
+    keys: { type: 'string' },
+    layout: text(`${STORE_VERSION}`),
     seconds: text('30'),
     clients: text('256'),
     port: text('18680'),
@@ -57,7 +73,10 @@ function readOptions(args: readonly string[]) {
   return {
     ...values,
     leaves: wholeNumber('--leaves', values.leaves, 1_000, ENTRIES_MAX),
-    small: wholeNumber('--small', values.small, 100, ENTRIES_MAX),
+    small: wholeNumber('--small', values.small ?? (values.events ? '100000' : '10000'), 100, ENTRIES_MAX),
+    events: values.events === undefined ? undefined : wholeNumber('--events', values.events, 1_000, 1e9),
+    keys: values.keys === undefined ? undefined : wholeNumber('--keys', values.keys, 10_000, 1e10),
+    layout: wholeNumber('--layout', values.layout, 5, STORE_VERSION),
     seconds: wholeNumber('--seconds', values.seconds, 1, 3_600),
     clients: wholeNumber('--clients', values.clients, 1, 1_000),
     port: wholeNumber('--port', values.port, 1_024, 64_000),
@@ -65,6 +84,24 @@ function readOptions(args: readonly string[]) {
 }
 
 type Options = ReturnType<typeof readOptions>
+
+async function storeGrowth(options: Options): Promise<void> {
+  useNativeCode()
+  const { events, keys, layout, json, out } = options
+  await inFolder('growth', async (dir, onClose) => {
+    const line = statusLine()
+    const found = events
+      ? await flatCost({ ...options, events, data: resolve(options.data ?? dir), line, onClose })
+      : await storeAlone({ keys: keys!, layout, dir, line })
+    await conclude({
+      name: 'bench-growth',
+      variant: events ? 'events' : `keys-${layout}`,
+      ...found,
+      out,
+      json,
+    })
+  })
+}
 
 async function growth(options: Options): Promise<void> {
   useNativeCode()

@@ -3,7 +3,7 @@
  * certified by all, in the stores of the nodes that took part. Every signature is real.
  */
 import { copyFile, link, mkdir, readdir, rm } from 'node:fs/promises'
-import { join, relative } from 'node:path'
+import { dirname, join, relative, sep } from 'node:path'
 import { readKeyFile } from '../../node/crypto/keyfile.ts'
 import { opensslSuite } from '../../node/crypto/openssl.ts'
 import { FILES } from '../../node/folder/layout.ts'
@@ -66,13 +66,14 @@ export async function writeHistory(options: HistoryOptions): Promise<number> {
     }
     await written
     await certify(nodes, store)
+    await store.indexes?.settle()
     size = store.tip.size
   } finally {
     await kv.close()
   }
   for (const { dir } of nodes.slice(1)) {
     const owner = await inStore(dir, genesis, ({ promises }) => promises.owner())
-    await copyStore(proposer.dir, dir)
+    await copyShared(join(proposer.dir, FILES.store), join(dir, FILES.store))
     await inStore(dir, genesis, ({ promises }) => promises.setOwner(owner!))
   }
   return size
@@ -108,11 +109,10 @@ async function signAll(count: number, entry: (number: number) => Promise<Entry>)
 const TABLES_COPIED = 64
 
 /**
- * Replaces a node's store by a copy of another stopped node's. Shares LevelDB's finished tables and the files of blocks
- * by hard links, since they never change.
+ * Replaces `target` by a copy of a stopped node's store, or of a directory that contains one. Shares LevelDB's finished
+ * tables and the files of blocks and of the index by hard links, since they never change.
  */
-async function copyStore(from: string, to: string): Promise<void> {
-  const [source, target] = [join(from, FILES.store), join(to, FILES.store)]
+export async function copyShared(source: string, target: string): Promise<void> {
   await rm(target, { recursive: true, force: true })
   await mkdir(target, { mode: 0o700 })
   const files: string[] = []
@@ -122,9 +122,13 @@ async function copyStore(from: string, to: string): Promise<void> {
     else files.push(name)
   }
   files.sort()
-  const shared = new Set(files.filter((file) => file.endsWith('.ldb')).slice(0, -TABLES_COPIED))
+  const tables = files.filter((file) => file.endsWith('.ldb'))
+  const shared = new Set(
+    tables.filter((file, i) => dirname(tables[i + TABLES_COPIED] ?? '/') === dirname(file)),
+  )
   for (const file of files) {
-    const put = shared.has(file) || file.startsWith(BLOCKS_FOLDER) ? link : copyFile
+    const put =
+      shared.has(file) || file.split(sep).includes(BLOCKS_FOLDER) || file.endsWith('.idx') ? link : copyFile
     await put(join(source, file), join(target, file))
   }
 }

@@ -29,6 +29,8 @@ export interface PastOptions {
   readonly entries: number
   readonly blockEntries: number
   readonly line: Line
+  /** The disk space of an entry, if it has several events. */
+  readonly entryBytes?: number
   /** Makes the entry with this number. By default each has one event. */
   readonly pastEntry?: (number: number, signer: Signer) => Promise<Entry>
 }
@@ -47,7 +49,7 @@ export async function foundWithPast(options: PastOptions): Promise<Past> {
   const { dir } = layout
   const { nodes } = await openLayout(layout)
   const { bavail, bsize } = await statfs(dir)
-  const needed = entries * BYTES_PER_ENTRY + RESERVE_BYTES
+  const needed = entries * (options.entryBytes ?? BYTES_PER_ENTRY) + RESERVE_BYTES
   if (bavail * bsize < needed) {
     const gib = (bytes: number) => `${Math.ceil(bytes / 2 ** 30)} GiB`
     const message = `${entries} entries take ${gib(needed)} in ${dir}; only ${gib(bavail * bsize)} are free.`

@@ -16,7 +16,7 @@ import { scrubMeters } from './meters.ts'
 import { Throttle } from './throttle.ts'
 
 /** The share of the time that a pass may take while it runs. */
-const SCRUB_SHARE = 0.025
+export const SCRUB_SHARE = 0.025
 /** Passes begin this many times their own work apart, so a small store is checked often at almost no cost. */
 const PERIOD_FACTOR = 1_000
 const REST_MS_MIN = 60_000

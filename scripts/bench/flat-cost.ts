@@ -1,0 +1,186 @@
+/**
+ * Compares one validator that has a long past of events in batches with one that has a short past. A single node waits for
+ * no peer, so the cost of its store shows most clearly.
+ */
+import { readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { FILES } from '../../node/folder/layout.ts'
+import { SCRUB_SHARE } from '../../node/ledger/scrub/scrubber.ts'
+import { Throttle } from '../../node/ledger/scrub/throttle.ts'
+import { systemClock } from '../../node/platform/clock.ts'
+import { BLOCKS_FOLDER } from '../../node/store/block-files.ts'
+import { LedgerStore } from '../../node/store/ledger-store.ts'
+import { openStoreFolder } from '../../node/store/open-store.ts'
+import type { Line } from '../support/terminal.ts'
+import { closedLoopOf } from './closed-loops.ts'
+import { BenchCluster } from './cluster.ts'
+import type { Conclusion } from './conclude.ts'
+import { round } from './figures.ts'
+import type { Close } from './folder.ts'
+import { copyShared } from './history.ts'
+import { cpuMsOf, diskBytesOf } from './machine.ts'
+import { peakRssMiB } from './meters.ts'
+import { foundWithPast } from './past.ts'
+import { measureProofs } from './proofs.ts'
+import { measureRestart } from './restart.ts'
+import { BATCH32, benchEntry } from './workload.ts'
+
+export interface FlatCostOptions {
+  readonly events: number
+  readonly small: number
+  readonly seconds: number
+  readonly clients: number
+  readonly port: number
+  /** Keeps the ledgers between runs. Each run measures a copy. */
+  readonly data: string
+  readonly line: Line
+  readonly onClose: (close: Close) => void
+}
+
+/** About 1.6 MB. */
+const BLOCK_ENTRIES = 64
+const BYTES_PER_ENTRY = 30_000
+const READY_MS = 180_000
+const SCRUBBED_BLOCKS = 48
+const MADE = 'made.json'
+
+interface Made {
+  /** Of the whole past, so it includes the rare large merges that a short load can miss. */
+  readonly pastBytesPerEvent: number
+}
+
+export async function flatCost(options: FlatCostOptions): Promise<Pick<Conclusion, 'figures' | 'tables'>> {
+  const sizes = [options.small, options.events]
+  for (const events of sizes) await prepare(events, options)
+  const [small, large] = [await measure(options.small, options), await measure(options.events, options)]
+  const names = Object.keys(small) as (keyof typeof small)[]
+  const ratio = (name: keyof typeof small) => round(large[name] / small[name], 2)
+  return {
+    figures: {
+      events: options.events,
+      throughputRatio: ratio('eventsPerS'),
+      cpuRatio: ratio('cpuUsPerEvent'),
+      bytesRatio: Math.max(ratio('bytesPerEvent'), ratio('pastBytesPerEvent')),
+      memoryRatio: ratio('rssMaxMiB'),
+      proofRatio: ratio('proveP50Ms'),
+      restartReadyMs: large.restartReadyMs,
+      restartAfterKillMs: large.restartAfterKillMs,
+      failed: small.failed + large.failed,
+    },
+    tables: [
+      {
+        title: 'By size',
+        columns: ['', ...sizes.map((events) => `${events.toLocaleString('en')} events`)],
+        rows: names.map((name) => [name, small[name], large[name]]),
+        note: 'The aims are: throughput at least 0.9, bytes at most 1.5, memory at most 1.3, a proof at most 2, and a restart within 5 s.',
+      },
+    ],
+  }
+}
+
+/** Writes the past unless it is there, and lets the node's features read it. */
+async function prepare(events: number, { data, port, line, onClose }: FlatCostOptions): Promise<void> {
+  const dir = join(data, `${events}`)
+  if (!(await stat(join(dir, MADE)).catch(() => false))) {
+    await rm(dir, { recursive: true, force: true })
+    const before = (await diskBytesOf(process.pid)) ?? Number.NaN
+    await foundWithPast({
+      ...{ layout: { dir, nodes: 1, port }, present: 1, line },
+      ...{ entries: Math.ceil(events / BATCH32.events), blockEntries: BLOCK_ENTRIES },
+      entryBytes: BYTES_PER_ENTRY,
+      pastEntry: (number, signer) => benchEntry(`past-${number}`, signer, BATCH32),
+    })
+    const made: Made = {
+      pastBytesPerEvent: round((((await diskBytesOf(process.pid)) ?? 0) - before) / events),
+    }
+    await writeFile(join(dir, MADE), JSON.stringify(made))
+  }
+  line.update(`${events} events: waiting until the node has read its past …`)
+  const cluster = await BenchCluster.start({ dir, readyMs: READY_MS })
+  onClose(() => cluster.stop())
+  await untilIdle(cluster.nodes[0]!.pid!)
+  await cluster.stop()
+}
+
+/** A process that gets no processor on a busy machine is not idle, so this also looks at its state. */
+async function untilIdle(pid: number): Promise<void> {
+  for (let quiet = 0, cpuMs = 0; quiet < 10; ) {
+    await sleep(500)
+    const nowMs = (await cpuMsOf(pid)) ?? 0
+    const runs = /\) R /.test(await readFile(`/proc/${pid}/stat`, 'utf8').catch(() => ''))
+    quiet = nowMs - cpuMs < 50 && !runs ? quiet + 1 : 0
+    cpuMs = nowMs
+  }
+}
+
+async function measure(events: number, { data, seconds, clients, line, onClose }: FlatCostOptions) {
+  const [kept, dir] = [join(data, `${events}`), join(data, 'run')]
+  const { pastBytesPerEvent }: Made = JSON.parse(await readFile(join(kept, MADE), 'utf8'))
+  const remove = () => rm(dir, { recursive: true, force: true })
+  onClose(remove)
+  await copyShared(kept, dir)
+  const besideBlocks = await bytesIn(dir, (path) => !path.includes(join(FILES.store, BLOCKS_FOLDER)))
+  const cluster = await BenchCluster.start({ dir, readyMs: READY_MS })
+  onClose(() => cluster.stop())
+  const { name, dir: folder } = cluster.nodes[0]!
+  line.update(`${events} events: proofs …`)
+  const { proveMs } = await measureProofs(cluster.urls[0]!)
+  const bench = { cluster, line, clients, rampSeconds: 3, limitPerS: undefined }
+  const { result, meter } = await closedLoopOf(bench, BATCH32, seconds)
+  const done = result.done * BATCH32.events
+  const rssMaxMiB = await peakRssMiB(cluster.nodes)
+  line.update(`${events} events: restarts …`)
+  const killed = await measureRestart(cluster.devnet, name, 'SIGKILL')
+  const restartCpuMs = (await cpuMsOf(cluster.nodes[0]!.pid!)) ?? Number.NaN
+  const orderly = await measureRestart(cluster.devnet, name, 'SIGTERM')
+  await cluster.stop()
+  const scrubbedPerDay = await inStore(folder, scrubRate)
+  await remove()
+  line.done(`${events} events: ${round(result.perS * BATCH32.events)} events/s final`)
+  return {
+    eventsPerS: round(result.perS * BATCH32.events),
+    cpuUsPerEvent: round((1_000 * meter.nodesCpuMs) / done, 1),
+    bytesPerEvent: round(meter.highest('diskBytes') / done),
+    pastBytesPerEvent,
+    rssMaxMiB: round(rssMaxMiB),
+    proveP50Ms: round(proveMs.p50, 2),
+    restartReadyMs: round(orderly.readyMs),
+    restartAfterKillMs: round(killed.readyMs),
+    restartCpuMs,
+    diskBesideBlocksPerEvent: round(besideBlocks / events),
+    scrubbedPerDay,
+    failed: result.failed + result.later,
+  }
+}
+
+async function inStore<T>(folder: string, work: (store: LedgerStore) => Promise<T>): Promise<T> {
+  const kv = await openStoreFolder(join(folder, FILES.store), { create: false })
+  try {
+    return await work(await LedgerStore.open(kv, await readFile(join(folder, FILES.genesis))))
+  } finally {
+    await kv.close()
+  }
+}
+
+/** The events that a node scrubs in a day, from the time that its throttle counts for the first blocks. */
+async function scrubRate({ scrubbing, chain }: LedgerStore): Promise<number> {
+  const throttle = new Throttle(systemClock, 0.999, new AbortController().signal)
+  const pass = scrubbing.pass(throttle.paced)
+  let entries = 0
+  for (let height = 1; height <= Math.min(SCRUBBED_BLOCKS, chain.tip.height); height++) {
+    await pass.check(height)
+    const { size, firstIndex } = (await chain.facts(height))!
+    entries += size - firstIndex - 1
+  }
+  return round((entries * BATCH32.events * SCRUB_SHARE * 86_400_000) / throttle.workedMs)
+}
+
+export async function bytesIn(dir: string, counts: (path: string) => boolean = () => true): Promise<number> {
+  let bytes = 0
+  for (const found of await readdir(dir, { recursive: true, withFileTypes: true })) {
+    const path = join(found.parentPath, found.name)
+    if (found.isFile() && counts(path)) bytes += (await stat(path)).size
+  }
+  return bytes
+}
