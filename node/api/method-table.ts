@@ -1319,6 +1319,8 @@ export type ClusterStatus = {
   readonly note?: string
   /** What the scrubber of this node has found and repaired since the node started */
   readonly store?: {
+    /** The directories of features whose files the last scrub found corrupt. */
+    readonly corruptStores?: string[]
     /** Corrupt or missing blocks that no peer has provided yet */
     readonly corruptBlocks: number
     readonly repairedBlocks: number

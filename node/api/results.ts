@@ -192,6 +192,11 @@ export const ClusterStatus = Type.Object({
   store: Optional(
     Type.Object(
       {
+        corruptStores: Type.Optional(
+          Type.Array(Type.String(), {
+            description: 'The directories of features whose files the last scrub found corrupt.',
+          }),
+        ),
         corruptBlocks: Type.Integer({
           minimum: 0,
           description: 'Corrupt or missing blocks that no peer has provided yet',

@@ -44,6 +44,7 @@ import { noPeers } from '../net/no-peers.ts'
 import { systemClock } from '../platform/clock.ts'
 import { createLogger, type Logger } from '../platform/logger.ts'
 import { createMeters } from '../platform/metrics.ts'
+import { Notices } from '../platform/notices.ts'
 import { proxiesIn } from '../platform/proxies.ts'
 import { SerialQueue } from '../platform/serial-queue.ts'
 import { type CertifiedKey, TlsFiles } from '../platform/tls-files.ts'
@@ -142,7 +143,8 @@ async function startOnce(
 ): Promise<RunningNode> {
   useNativeCode()
   await refuseCorruptFiles(dir)
-  const upgraded = await upgradeFolder(dir)
+  const repairedFiles = new Notices<string>()
+  const upgraded = await upgradeFolder(dir, repairedFiles.add)
   const { file, config, genesis } = await readNodeFolder(dir)
   const features = options.features ?? FEATURES
   const settings = settingsOf(features)
@@ -205,7 +207,7 @@ async function startOnce(
   }
   try {
     // `upgradeFolder` has opened the store, if there is one.
-    const kv = await openStoreFolder(join(dir, FILES.store), { wasOpen: true })
+    const kv = await openStoreFolder(join(dir, FILES.store), { wasOpen: true, onRepaired: repairedFiles.add })
     closers.push(() => kv.close())
     const store = await LedgerStore.open(kv, genesis)
     const { statements, values } = await store.completeIndexes()
@@ -281,6 +283,8 @@ async function startOnce(
         })
     const scrubber = new Scrubber({
       store,
+      repairedFiles,
+      featureStores: kernel.stores,
       sources: () => sources ?? peerSources(network, store),
       periodMs: (config.scrubHours ?? SCRUB_HOURS) * 3_600_000,
       clock: systemClock,

@@ -16,7 +16,7 @@ import { DISK_RESERVE_BYTES } from '../store/disk-space.ts'
 import { META, STORE_VERSION_OF_PLAIN_RAFT } from '../store/keys.ts'
 import type { Kv } from '../store/kv.ts'
 import { LedgerStore } from '../store/ledger-store.ts'
-import { openLevel } from '../store/level.ts'
+import { type LevelOptions, openLevel } from '../store/level.ts'
 import { hasStore } from '../store/level-files.ts'
 import { migrateStore } from '../store/migrate.ts'
 import { openStoreFolder } from '../store/open-store.ts'
@@ -63,9 +63,9 @@ export interface Upgraded {
  * Holds the lock of the store throughout. Throws FolderError, or StoreError before anything has changed: `store-locked`
  * while the node runs, `store-version`, `store-mismatch`, `store-damaged`, `disk-full`.
  */
-export async function upgradeFolder(dir: string): Promise<Upgraded> {
+export async function upgradeFolder(dir: string, onRepaired?: LevelOptions['onRepaired']): Promise<Upgraded> {
   const { genesis } = await readNodeFolder(dir)
-  const raw = await openIfThere(dir)
+  const raw = await openIfThere(dir, onRepaired)
   try {
     const layout = await layoutIn(raw)
     if (!raw || layout !== STORE_VERSION_OF_PLAIN_RAFT) {
@@ -181,9 +181,9 @@ function lacksRoles(path: string): Promise<boolean> {
   }).catch(() => false)
 }
 
-async function openIfThere(dir: string): Promise<Kv | undefined> {
+async function openIfThere(dir: string, onRepaired?: LevelOptions['onRepaired']): Promise<Kv | undefined> {
   const folder = join(dir, FILES.store)
-  return (await hasStore(folder)) ? openLevel(folder, { create: false }) : undefined
+  return (await hasStore(folder)) ? openLevel(folder, { create: false, onRepaired }) : undefined
 }
 
 async function layoutIn(raw: Kv | undefined): Promise<number | undefined> {

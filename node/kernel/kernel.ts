@@ -109,6 +109,8 @@ type OpenNode = LedgerService & Pick<Kernel, 'epochs'>
 
 /** The kernel that features get while the node opens. `bind` connects it to the node. */
 export class OpeningKernel implements Kernel {
+  /** The open stores of features, by their directory. */
+  readonly stores = new Map<string, Kv>()
   readonly name: string
   readonly ledger: string
   readonly dir: string
@@ -194,7 +196,14 @@ export class OpeningKernel implements Kernel {
   }
 
   async openStore(folder: string): Promise<Kv> {
-    return checkedKv(await openLevel(join(this.dir, folder)))
+    const kv = checkedKv(await openLevel(join(this.dir, folder)))
+    const close = () => {
+      if (this.stores.get(folder) === opened) this.stores.delete(folder)
+      return kv.close()
+    }
+    const opened = { ...kv, close }
+    this.stores.set(folder, opened)
+    return opened
   }
 
   readonly askPeer: AskPeer = (...question) => {

@@ -8,6 +8,7 @@ import { Findings } from './finding.ts'
 import { checkStore, type StoreReport } from './fsck.ts'
 import type { Kv } from './kv.ts'
 import { hasStore } from './level-files.ts'
+import { corruptParity, PARITY_FOLDER } from './leveldb/parity.ts'
 import { openStoreFolder } from './open-store.ts'
 import { type RepairReport, repairStore } from './repair.ts'
 import { replaceStore } from './replace-store.ts'
@@ -56,6 +57,8 @@ export async function checkFolder(task: FolderTask, repair?: RepairOptions): Pro
     },
   })
   try {
+    for (const name of await corruptParity(folder))
+      findings.add('parity', `${PARITY_FOLDER}/${name}`, 'is corrupt')
     return await checkAndRepair(task, raw, findings, repair)
   } finally {
     await raw.close()

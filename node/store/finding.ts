@@ -20,12 +20,17 @@ export const MEANINGS = {
     mend: '--repair rebuilds the store from its intact records. The node then needs new keys.',
   },
   table: {
-    means: 'The node does not start. The other findings, if any, show which records cannot be read.',
+    means:
+      'A node repairs one corrupt sector of a table from its parity. With more, it stops. The other findings, if any, show which records cannot be read.',
     mend: '--repair rebuilds the store from its intact records. Add --rpc URL if blocks are affected.',
   },
   index: {
     means: 'Searches and the detection of duplicates wait for this file. The ledger itself is intact.',
     mend: 'Start the node, which rebuilds the file from the blocks. --repair does that, too.',
+  },
+  parity: {
+    means: 'The node could not repair this table from its parity. All records are intact.',
+    mend: 'Start the node, whose next scrub computes it again. --repair does that, too.',
   },
   genesis: {
     means: 'Nothing in the ledger can be verified without its first block.',

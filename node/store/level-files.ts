@@ -16,7 +16,8 @@ import { BLOCKS_FOLDER } from './block-files.ts'
 import { INDEX_FOLDER } from './keys.ts'
 import { compactionInputs, SHALLOW_LEVEL } from './leveldb/compaction-inputs.ts'
 import { CorruptFile } from './leveldb/corrupt-file.ts'
-import { readManifest } from './leveldb/manifest.ts'
+import { fileName, readManifest, type TableInfo } from './leveldb/manifest.ts'
+import { PARITY_FOLDER, repairTable } from './leveldb/parity.ts'
 import { Table } from './leveldb/table.ts'
 import { logsOf, verifyLog, verifyTables } from './leveldb/verify.ts'
 
@@ -52,15 +53,22 @@ export async function hasStore(folder: string): Promise<boolean> {
 export async function storeFiles(folder: string): Promise<string[]> {
   const names = await readdir(folder)
   const found = names.filter(
-    (name) => OWN.test(name) || [STOPPED, DAMAGED, BLOCKS_FOLDER, INDEX_FOLDER].includes(name),
+    (name) => OWN.test(name) || [STOPPED, DAMAGED, BLOCKS_FOLDER, INDEX_FOLDER, PARITY_FOLDER].includes(name),
   )
   return ['CURRENT', ...found.filter((name) => name !== 'CURRENT').sort()].filter((name) =>
     found.includes(name),
   )
 }
 
-/** The problems with the files of a closed store, one for each file at most. Throws the errors of the system. */
-export async function inspectFiles(folder: string, tables: TableChoice = 'all'): Promise<FileProblem[]> {
+/**
+ * The problems with the files of a closed store, one for each file at most. With `onRepaired`, tables are repaired from their
+ * parity where possible. Throws the errors of the system.
+ */
+export async function inspectFiles(
+  folder: string,
+  tables: TableChoice = 'all',
+  onRepaired?: (file: string) => void,
+): Promise<FileProblem[]> {
   const problems: FileProblem[] = []
   const add = (kind: FileProblem['kind'], { file, what }: Omit<FileProblem, 'kind'>) => {
     if (!problems.some((known) => known.file === file)) problems.push({ kind, file, what })
@@ -96,8 +104,13 @@ export async function inspectFiles(folder: string, tables: TableChoice = 'all'):
   )
   const flush = { bytes: sizes.reduce((sum, size) => sum + size, 0), tables: logs.length + 1 }
   const inputs = compactionInputs(manifest, flush)
+  const repair = (info: TableInfo) => {
+    if (!onRepaired || !repairTable(folder, info)) return false
+    onRepaired(fileName(info.number, 'ldb'))
+    return true
+  }
   for (const info of manifest.tables) {
-    const table = new Table(folder, info)
+    const table = new Table(folder, info, { repair })
     if (tables === 'all' || info.level <= SHALLOW_LEVEL || inputs.has(info) || !table.isOpen) {
       await attempt(table.isOpen ? 'table' : 'files', () =>
         verifyTables([table]).finally(() => table.close()),

@@ -22,7 +22,7 @@ export function salvage(directory: string): Kv {
   const files = readdirSync(directory)
   const manifest = manifestIfIntact(directory)
   const tables = manifest
-    ? manifest.tables.map((info) => new Table(directory, info, true))
+    ? manifest.tables.map((info) => new Table(directory, info, { salvages: true }))
     : numbersOf(files, 'ldb').flatMap((number) => tableIfIntact(directory, number) ?? [])
   const logs = numbersOf(files, 'log').filter((number) => number >= (manifest?.logNumber ?? 0))
   const recent = logs.map((number) => writesOf(join(directory, fileName(number, 'log'))))

@@ -33,6 +33,8 @@ export interface LevelOptions {
   readonly create?: boolean
   /** For fsck: takes the problems with the files. A store with corrupt files then opens, too, but only for reading. */
   readonly onProblems?: (problems: readonly FileProblem[]) => void
+  /** If set, the tables get parity, and a corrupt table or manifest is repaired where possible. Is told the file's name. */
+  readonly onRepaired?: ((file: string) => void) | undefined
   /** The size of the writes after which LevelDB writes a table. With a smaller one it compacts more often. */
   readonly bufferBytes?: number
   /** Set if the caller has just opened and closed this store, so that its tables need not be verified again. */
@@ -57,31 +59,41 @@ const NO_KEY = new Uint8Array(0)
  * one of its files is missing or corrupt.
  */
 export async function openLevel(folder: string, options: LevelOptions = {}): Promise<Kv> {
-  const { create = true, onProblems, bufferBytes = BUFFER_BYTES, wasOpen } = options
+  const { create = true, onProblems, onRepaired, bufferBytes = BUFFER_BYTES, wasOpen } = options
   const found = await hasStore(folder)
   if (!found && !create) throw new StoreError('store-missing', `There is no store in ${folder}.`)
   try {
     if (found) {
-      const problems = await inspectLevel(folder, onProblems ? 'all' : wasOpen ? 'none' : 'exposed')
+      const problems = await inspectLevel(
+        folder,
+        onProblems ? 'all' : wasOpen ? 'none' : 'exposed',
+        onRepaired,
+      )
       onProblems?.(problems)
       if (onProblems && problems.some(({ kind }) => kind !== 'note')) return salvage(folder)
       refuseCorrupt(folder, problems)
       await forgetStopped(folder)
     }
-    return await openVerified(folder, bufferBytes)
+    return await openVerified(folder, bufferBytes, onRepaired)
   } catch (error) {
     throw openError(folder, error)
   }
 }
 
 /** The problems with the files of the store in `folder`. Throws StoreError, such as `store-locked`. */
-export async function inspectLevel(folder: string, tables: TableChoice = 'all'): Promise<FileProblem[]> {
+export async function inspectLevel(
+  folder: string,
+  tables: TableChoice = 'all',
+  onRepaired?: LevelOptions['onRepaired'],
+): Promise<FileProblem[]> {
   // LevelDB takes its lock first, and with these options fails before it reads a file.
   const probe = new ClassicLevel(folder, { createIfMissing: false, errorIfExists: true })
   await probe.open().catch((error: unknown) => {
     if (systemCode(causeOf(error)) === 'LEVEL_LOCKED') throw openError(folder, error)
   })
-  return inspectFiles(folder, tables).catch((error: unknown) => Promise.reject(openError(folder, error)))
+  return inspectFiles(folder, tables, onRepaired).catch((error: unknown) =>
+    Promise.reject(openError(folder, error)),
+  )
 }
 
 function refuseCorrupt(folder: string, problems: readonly FileProblem[]): void {
@@ -89,7 +101,11 @@ function refuseCorrupt(folder: string, problems: readonly FileProblem[]): void {
   if (problem) throw new CorruptFile(folder, problem.file, problem.what)
 }
 
-async function openVerified(folder: string, bufferBytes: number): Promise<Kv> {
+async function openVerified(
+  folder: string,
+  bufferBytes: number,
+  onRepaired: LevelOptions['onRepaired'],
+): Promise<Kv> {
   const level: Level = new ClassicLevel(folder, {
     keyEncoding: 'view',
     valueEncoding: 'view',
@@ -101,7 +117,7 @@ async function openVerified(folder: string, bufferBytes: number): Promise<Kv> {
   })
   const open = async () => {
     await level.open()
-    const opened = new LiveLayers(folder, (error) => noteDamaged(folder, error))
+    const opened = new LiveLayers(folder, { onCopied: (error) => noteDamaged(folder, error), onRepaired })
     await opened.update().catch(async (error: unknown) => {
       await level.close()
       throw error
@@ -133,12 +149,18 @@ async function openVerified(folder: string, bufferBytes: number): Promise<Kv> {
     if (!corrupt && !isReopening) live.update().catch(noted)
   }, UPDATE_MS).unref()
 
+  const compactRange = (from: Uint8Array, to: Uint8Array) => {
+    const asked = live
+    asked.requested++
+    return level.compactRange(from, to).finally(() => asked.requested--)
+  }
+
   const flush = async (range?: readonly [Uint8Array, Uint8Array]) => {
     if (corrupt) throw corrupt
     await live.verifyBeforeFlush(range && { smallest: toBinary(range[0]), largest: toBinary(range[1]) })
     live.freeze()
     for (let attempt = 0; attempt < FLUSH_ATTEMPTS && live.awaitsFlush; attempt++) {
-      await level.compactRange(NO_KEY, NO_KEY)
+      await compactRange(NO_KEY, NO_KEY)
       await live.update()
     }
   }
@@ -183,7 +205,7 @@ async function openVerified(folder: string, bufferBytes: number): Promise<Kv> {
         await flush([from, last])
         await write([{ key: first }, { key: last }], false)
         // This can take minutes, and writes need flushes meanwhile. So it outlasts the turn; closing LevelDB waits for it.
-        compacted = level.compactRange(from, last)
+        compacted = compactRange(from, last)
         compacted.catch(() => {})
       })
       await compacted?.catch((error: unknown) => Promise.reject(ioError(error)))
@@ -212,7 +234,7 @@ async function openVerified(folder: string, bufferBytes: number): Promise<Kv> {
           await order.idle()
           await level.close()
           await live.update()
-          refuseCorrupt(folder, await inspectFiles(folder, 'exposed'))
+          refuseCorrupt(folder, await inspectFiles(folder, 'exposed', onRepaired))
           const before = live
           live = await open()
           await before.close()
@@ -230,7 +252,10 @@ async function openVerified(folder: string, bufferBytes: number): Promise<Kv> {
         clearInterval(timer)
         await order.idle()
         await level.close()
-        await live.update().catch(noted)
+        await live
+          .update()
+          .then(() => live.restoreManifest())
+          .catch(noted)
         isClosed = true
         await live.close()
         // Without the list, which a full disk may not take, the next start is like one after a crash.

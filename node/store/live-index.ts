@@ -4,6 +4,7 @@
  */
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import { Notices } from '../platform/notices.ts'
 import { SerialQueue } from '../platform/serial-queue.ts'
 import { FileBuilder } from './index/file-builder.ts'
 import { IndexFile } from './index/index-file.ts'
@@ -48,9 +49,7 @@ export class LiveIndex {
   #newest: MemoryPart
   #blockBytes = 0
   #isClosed = false
-  #listener: ((event: IndexEvent) => void) | undefined
-  /** Events from before the first `watch`. */
-  readonly #early: IndexEvent[] = []
+  readonly #events = new Notices<IndexEvent>()
 
   private constructor(ports: IndexPorts, parts: readonly Part[], applied: number) {
     this.#ports = ports
@@ -84,8 +83,7 @@ export class LiveIndex {
   }
 
   watch(listener: (event: IndexEvent) => void): void {
-    this.#listener = listener
-    for (const event of this.#early.splice(0)) listener(event)
+    this.#events.watch(listener)
   }
 
   /** If `read` needs a part that is corrupt or missing, it is repeated after the rebuild. Throws StoreError. */
@@ -213,8 +211,8 @@ export class LiveIndex {
   }
 
   #report(event: IndexEvent): void {
-    if (this.#listener) this.#listener(event)
-    else if (event.kind !== 'failed') this.#early.push(event)
+    // A failure repeats, so it need not be kept.
+    if (this.#events.isWatched || event.kind !== 'failed') this.#events.add(event)
   }
 }
 

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
 import { readdir, readFile, rm, stat, utimes, writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { startNode } from '../../node/app/start.ts'
 import { createClient } from '../../node/client/transport.ts'
 import { makeObserverFolder } from '../../node/folder/observer.ts'
@@ -148,7 +148,7 @@ describe('a node with corrupt files', function () {
     await change(path, () => 5)
   })
 
-  it('stops when a read meets a corrupt table, and keeps its keys after a repair', async () => {
+  it('repairs a corrupt table from its parity, stops without that, and keeps its keys after a repair', async () => {
     let fatal: unknown
     const node = await startNode(cluster.folder('delta'), {
       logLevel: 'silent',
@@ -162,7 +162,16 @@ describe('a node with corrupt files', function () {
     const contents = await Promise.all(tables.map((path) => readFile(path)))
     const largest = contents.reduce((a, b) => (b.length > a.length ? b : a))
     // The first block of that table has block 1 or genesis, and no promise.
-    await change(tables[contents.indexOf(largest)], () => 30)
+    const table = tables[contents.indexOf(largest)]
+    await until(
+      () => existsSync(join(store(), 'parity', `${Number.parseInt(basename(table), 10)}.parity`)),
+      STEP_MS,
+    )
+    await change(table, () => 30)
+    await cluster.call('delta', 'block.get', { height: 0 })
+    await until(async () => largest.equals(await readFile(table)), STEP_MS)
+    await rm(join(store(), 'parity'), { recursive: true })
+    await change(table, () => 30)
     await cluster.call('delta', 'block.get', { height: 0 }).catch(() => {})
     await until(() => fatal !== undefined, STEP_MS).finally(() => node.stop())
     assert.equal(fatal.code, 'store-damaged')

@@ -119,7 +119,7 @@ describe('one changed byte', function () {
     const level = new ClassicLevel(dir, { compression: false })
     await level.put('key', 'value')
     await level.compactRange('a', 'z')
-    const live = new LiveLayers(dir, (error) => noteDamaged(dir, error))
+    const live = new LiveLayers(dir, { onCopied: (error) => noteDamaged(dir, error) })
     await live.update()
     const table = await fileWith('.ldb')
     change(table, 15)

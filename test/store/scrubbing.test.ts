@@ -21,6 +21,7 @@ import {
   LOOKUPS,
   leafKey,
 } from '../../node/store/keys.ts'
+import { openLevel } from '../../node/store/level.ts'
 import { openStoreFolder } from '../../node/store/open-store.ts'
 import { u64, utf8 } from '../../src/bytes.ts'
 import { decodeBlock } from '../../src/ledger/block.ts'
@@ -45,6 +46,7 @@ describe('the scrubber', function () {
   let peer: typeof store
   let scrubber: Scrubber | undefined
   let fatal: unknown
+  const featureStores = new Map()
   before(async () => {
     chain = await makeChain(4, (height) => (height === 4 ? 1 : 10))
   })
@@ -67,7 +69,7 @@ describe('the scrubber', function () {
   }
   function start(sources = [honest]) {
     scrubber = new Scrubber({
-      ...{ store, sources: () => sources, periodMs: 86_400_000, clock: hurried },
+      ...{ store, featureStores, sources: () => sources, periodMs: 86_400_000, clock: hurried },
       ...{ logger: createLogger('ada', 'silent'), meters: createMeters({}) },
       onFatal(error) {
         fatal = error
@@ -101,6 +103,26 @@ describe('the scrubber', function () {
       [counts, fatal],
       [{ corruptBlocks: 0, repairedBlocks: 0, repairedRecords: 0 }, undefined],
     )
+  })
+
+  it('names the corrupt store of a feature, and goes on', async () => {
+    const inbox = await openLevel(join(dir, 'inbox'))
+    try {
+      await inbox.write([{ key: utf8('key'), value: utf8('value') }], true)
+      await inbox.compact({ from: utf8('a'), to: utf8('z') })
+      featureStores.set('inbox', inbox)
+      const table = join(
+        dir,
+        'inbox',
+        (await readdir(join(dir, 'inbox'))).find((name) => name.endsWith('.ldb')),
+      )
+      await writeFile(table, (await readFile(table)).with(5, 0))
+      await scrub()
+      assert.deepEqual([scrubber.status.corruptStores, fatal], [['inbox'], undefined])
+    } finally {
+      featureStores.clear()
+      await inbox.close()
+    }
   })
 
   it('rebuilds derived records that are missing, corrupt or wrong', async () => {

@@ -137,6 +137,9 @@ function storeText(value: Json | undefined): string | undefined {
     ...some('corruptBlocks', 'block', 'corrupt or missing, and requested from peers'),
     ...some('repairedBlocks', 'block', 'repaired'),
     ...some('repairedRecords', 'index record', 'rebuilt'),
+    ...(Array.isArray(counts.corruptStores)
+      ? [`${counted(counts.corruptStores.length, 'feature store')} corrupt`]
+      : []),
   ]
   const last =
     scrubbed === undefined

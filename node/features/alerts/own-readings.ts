@@ -69,7 +69,7 @@ export class OwnReadings {
     const { endings, nodes, store } = reader.view().cluster
     if (store) {
       const repaired = this.#repaired.growth(store.repairedBlocks + store.repairedRecords, clock.elapsed())
-      own.push(storeReading(name, store.corruptBlocks, repaired))
+      own.push(storeReading(name, store.corruptBlocks, repaired, store.corruptStores))
     }
     own.push(...endings.map((ending) => endingReading(name, ending)))
     // Without QKD there is no certificate for it.

@@ -115,12 +115,25 @@ export function diskReading(node: string, { used, freeBytes }: Disk): Reading {
 }
 
 /** @param repaired blocks and index records, within the last minute */
-export function storeReading(node: string, corruptBlocks: number, repaired: number): Reading {
+export function storeReading(
+  node: string,
+  corruptBlocks: number,
+  repaired: number,
+  corruptStores: readonly string[] = [],
+): Reading {
   const text =
-    corruptBlocks > 0
-      ? `The store of ${node} has ${counted(corruptBlocks, 'corrupt or missing block')} that no peer has provided yet.`
-      : `${node} has repaired ${counted(repaired, 'corrupt or missing record')} of its store. Its disk may be failing.`
-  return { rule: 'store-corrupt', subject: node, value: corruptBlocks + repaired, lastedMs: 0, text }
+    corruptStores.length > 0
+      ? `${node} has corrupt files in ${corruptStores.join(', ')}, which it cannot repair.`
+      : corruptBlocks > 0
+        ? `The store of ${node} has ${counted(corruptBlocks, 'corrupt or missing block')} that no peer has provided yet.`
+        : `${node} has repaired ${counted(repaired, 'corrupt or missing record')} of its store. Its disk may be failing.`
+  return {
+    rule: 'store-corrupt',
+    subject: node,
+    value: corruptBlocks + repaired + corruptStores.length,
+    lastedMs: 0,
+    text,
+  }
 }
 
 export function refusedReading(node: string, count: number): Reading {

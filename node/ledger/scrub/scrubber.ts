@@ -9,9 +9,11 @@ import { boundedLog } from '../../platform/bounded-log.ts'
 import type { Clock } from '../../platform/clock.ts'
 import type { Logger } from '../../platform/logger.ts'
 import type { Meters } from '../../platform/metrics.ts'
+import type { Notices } from '../../platform/notices.ts'
 import type { IndexEvent } from '../../store/index/index-upkeep.ts'
 import type { LedgerStore } from '../../store/ledger-store.ts'
 import { type BlockRepairPorts, BlockRepairs } from './block-repairs.ts'
+import { type FeatureStores, scrubFeatureStores } from './feature-stores.ts'
 import { scrubMeters } from './meters.ts'
 import { Throttle } from './throttle.ts'
 
@@ -29,6 +31,9 @@ export type ScrubStatus = NonNullable<ClusterStatus['store']>
 
 export interface ScrubberPorts extends Pick<BlockRepairPorts, 'sources'> {
   readonly store: Pick<LedgerStore, 'genesis' | 'indexes' | 'onCorruptRead' | 'scrubbing' | 'tip'>
+  /** The names of LevelDB's files that the store has repaired by itself. */
+  readonly repairedFiles?: Pick<Notices<string>, 'watch'>
+  readonly featureStores?: FeatureStores
   /** The longest time between the beginnings of two passes, unless a pass itself takes longer. */
   readonly periodMs: number
   readonly clock: Pick<Clock, 'after' | 'elapsed' | 'now'>
@@ -45,6 +50,7 @@ export class Scrubber {
   readonly #meters: ReturnType<typeof scrubMeters>
   readonly #repaired = { block: 0, record: 0 }
   #running: Promise<unknown> = Promise.resolve()
+  #corruptStores: string[] = []
   #restMs = REST_MS_MIN
   /** The share of the blocks that the present pass has checked. */
   #progress: number | undefined
@@ -59,6 +65,11 @@ export class Scrubber {
     this.#meters = scrubMeters(ports.meters, () => this.status)
     // Before the start, which may have to wait for a rebuild.
     ports.store.indexes?.watch((event) => this.#onIndexEvent(event))
+    ports.repairedFiles?.watch((file) => {
+      logger.warn({ file }, 'a corrupt file of the store was repaired')
+      this.#count('record', 1)
+      this.scrubNow()
+    })
   }
 
   get status(): ScrubStatus {
@@ -66,6 +77,7 @@ export class Scrubber {
       corruptBlocks: this.#repairs.size,
       repairedBlocks: this.#repaired.block,
       repairedRecords: this.#repaired.record,
+      ...(this.#corruptStores.length > 0 && { corruptStores: this.#corruptStores }),
       ...(this.#progress !== undefined && { progress: this.#progress }),
       ...(this.#scrubbedAt !== undefined && { scrubbed: formatInstant(this.#scrubbedAt) }),
     }
@@ -105,7 +117,7 @@ export class Scrubber {
   }
 
   async #pass(): Promise<void> {
-    const { store, clock, logger, periodMs } = this.#ports
+    const { store, clock, logger, periodMs, featureStores = new Map() } = this.#ports
     const { scrubbing } = store
     const throttle = this.#throttle
     await throttle.rest(this.#restMs)
@@ -114,6 +126,7 @@ export class Scrubber {
     this.#progress = 0
     // First, because it takes a small part of the time and finds most corruption.
     await scrubbing.verifyFiles(throttle.paced)
+    this.#corruptStores = await scrubFeatureStores(featureStores, throttle.paced, logger)
     const pass = scrubbing.pass(throttle.paced)
     let [saved, savedMs] = [await scrubbing.cursor(), startMs]
     for (let height = saved; height <= end; height++) {

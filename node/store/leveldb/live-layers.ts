@@ -5,14 +5,22 @@
  * LevelDB does not verify the input of a compaction either, and gives the output new checksums. So the new tables are
  * used only after the ones that they replace have been verified.
  */
-import { readdirSync, statSync } from 'node:fs'
+import { existsSync, readdirSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { SerialQueue } from '../../platform/serial-queue.ts'
 import type { Binary } from './coding.ts'
 import { compactionInputs, type KeyRange, overlap, SHALLOW_LEVEL } from './compaction-inputs.ts'
 import { CorruptFile } from './corrupt-file.ts'
 import { Layers } from './layers.ts'
-import { fileName, type Manifest, numbersOf, readManifest } from './manifest.ts'
+import {
+  fileName,
+  type Manifest,
+  numbersOf,
+  readManifest,
+  restoreManifest,
+  type TableInfo,
+} from './manifest.ts'
+import { ParityKeeper, repairTable } from './parity.ts'
 import { RecentWrites } from './recent-writes.ts'
 import { Table } from './table.ts'
 import { logsOf, verifyLog, verifyTables } from './verify.ts'
@@ -20,9 +28,19 @@ import { logsOf, verifyLog, verifyTables } from './verify.ts'
 /** Above all sequence numbers that LevelDB will give out. */
 const RECENT_SEQUENCE = 2 ** 52
 
+export interface LivePorts {
+  /** Is told of a corrupt table that LevelDB has compacted. No file shows that corruption any more. */
+  readonly onCopied: (error: CorruptFile) => Promise<void>
+  /** If set, the tables get parity, and corrupt files are repaired where possible. */
+  readonly onRepaired: ((file: string) => void) | undefined
+}
+
 export class LiveLayers {
+  /** The number of flushes and compactions that LevelDB was asked for, and has not ended. */
+  requested = 0
   readonly #directory: string
-  readonly #onCopied: (error: CorruptFile) => Promise<void>
+  readonly #ports: LivePorts
+  readonly #parity: ParityKeeper | undefined
   readonly #updates = new SerialQueue()
   #isClosed = false
   #manifest: Manifest | undefined
@@ -33,12 +51,10 @@ export class LiveLayers {
   #frozen: readonly { readonly writes: RecentWrites; readonly logNumber: number }[] = []
   #layers = new Layers([this.#recent], [])
 
-  /**
-   * Call `update` before the first read. LevelDB must have just opened the store, which empties its log.
-   * @param onCopied is told of a corrupt table that LevelDB has compacted. No file shows that corruption any more.
-   */
-  constructor(directory: string, onCopied: (error: CorruptFile) => Promise<void>) {
-    this.#onCopied = onCopied
+  /** Call `update` before the first read. LevelDB must have just opened the store, which empties its log. */
+  constructor(directory: string, ports: LivePorts) {
+    this.#ports = ports
+    this.#parity = ports.onRepaired && new ParityKeeper(directory)
     this.#directory = directory
   }
 
@@ -73,6 +89,7 @@ export class LiveLayers {
     return this.#updates.run(async () => {
       if (this.#isClosed) return
       if (this.#manifest && !this.#hasGrown(this.#manifest)) return
+      this.restoreManifest()
       const opened = new Map(this.#tables.map((table) => [table.info.number, table]))
       try {
         const manifest = this.#openTables(opened)
@@ -82,6 +99,7 @@ export class LiveLayers {
         this.#tables = manifest.tables.map((info) => Object.assign(opened.get(info.number)!, { info }))
         this.#frozen = this.#frozen.filter(({ logNumber }) => logNumber >= manifest.logNumber)
         this.#stack()
+        void this.#parity?.follow(this.#tables)
       } finally {
         const used = new Set(this.#tables)
         for (const table of opened.values()) if (!used.has(table)) table.close()
@@ -111,7 +129,9 @@ export class LiveLayers {
 
   /** Throws CorruptFile for the manifest, and returns it for a log. */
   async verifyManifestAndLogs(): Promise<CorruptFile | undefined> {
+    this.restoreManifest()
     const manifest = readManifest(this.#directory)
+    await this.#parity?.replaceCorrupt()
     try {
       for (const file of await logsOf(this.#directory, manifest)) await verifyLog(this.#directory, file)
       return undefined
@@ -121,11 +141,33 @@ export class LiveLayers {
     }
   }
 
+  /** Repairs the part of the manifest that has been read before. */
+  restoreManifest(): void {
+    const { onRepaired } = this.#ports
+    if (!onRepaired || !this.#manifest) return
+    // LevelDB writes another one when it opens the store again.
+    if (!existsSync(join(this.#directory, this.#manifest.file))) return
+    for (const file of restoreManifest(this.#directory, this.#manifest)) onRepaired(file)
+  }
+
   close(): Promise<void> {
-    return this.#updates.run(() => {
+    return this.#updates.run(async () => {
       this.#isClosed = true
+      await this.#parity?.close()
       for (const table of this.#tables) table.close()
     })
+  }
+
+  /** A table that LevelDB may be reading stays as it is. Its corruption may have been copied, and must not be hidden. */
+  readonly #repair = ({ number }: TableInfo): boolean => {
+    const { onRepaired } = this.#ports
+    if (!onRepaired || this.requested > 0) return false
+    const manifest = readManifest(this.#directory)
+    const info = manifest.tables.find((table) => table.number === number)
+    if (!info || compactionInputs(manifest, { bytes: 0, tables: 0 }).has(info)) return false
+    if (!repairTable(this.#directory, info)) return false
+    onRepaired(fileName(number, 'ldb'))
+    return true
   }
 
   /** Adds the new tables of the present manifest to `opened`. */
@@ -133,7 +175,8 @@ export class LiveLayers {
     for (;;) {
       const manifest = readManifest(this.#directory)
       for (const info of manifest.tables) {
-        if (!opened.has(info.number)) opened.set(info.number, new Table(this.#directory, info))
+        if (!opened.has(info.number))
+          opened.set(info.number, new Table(this.#directory, info, { repair: this.#repair }))
       }
       const missing = manifest.tables.find(({ number }) => !opened.get(number)!.isOpen)
       if (!missing) return manifest
@@ -148,13 +191,13 @@ export class LiveLayers {
     try {
       await verifyTables(tables)
     } catch (error) {
-      if (error instanceof CorruptFile) await this.#onCopied(error)
+      if (error instanceof CorruptFile) await this.#ports.onCopied(error)
       throw error
     }
   }
 
-  #hasGrown({ file, bytes }: Manifest): boolean {
-    return statSync(join(this.#directory, file), { throwIfNoEntry: false })?.size !== bytes
+  #hasGrown({ file, content }: Manifest): boolean {
+    return statSync(join(this.#directory, file), { throwIfNoEntry: false })?.size !== content.length
   }
 
   #stack(): void {

@@ -1,5 +1,5 @@
 /** Reads which tables and logs make up a store (LevelDB's db/version_edit.cc). */
-import { readFileSync } from 'node:fs'
+import { closeSync, fsyncSync, openSync, readdirSync, readFileSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
 import { systemCode } from '../../platform/system-code.ts'
 import { type Binary, Fields, TAG_BYTES } from './coding.ts'
@@ -18,8 +18,8 @@ export interface TableInfo {
 
 export interface Manifest {
   readonly file: string
-  /** The size of the file when it was read. */
-  readonly bytes: number
+  /** Of the file when it was read. */
+  readonly content: Buffer
   /** The oldest write-ahead log that is needed. The tables have all rows of older logs. */
   readonly logNumber: number
   readonly tables: readonly TableInfo[]
@@ -61,7 +61,28 @@ export function readManifest(directory: string): Manifest {
     }
   }
   if (logNumber === undefined) throw new CorruptFile(directory, file, 'is truncated')
-  return { file, bytes: bytes.length, logNumber, tables: [...tables.values()], pointers }
+  return { file, content: bytes, logNumber, tables: [...tables.values()], pointers }
+}
+
+/**
+ * Writes back what has changed in the manifest and CURRENT since they were read. While LevelDB has the store open, it
+ * only appends to the one, and leaves the other alone. Returns the names of the repaired files.
+ */
+export function restoreManifest(directory: string, { file, content }: Manifest): string[] {
+  const isOnly = readdirSync(directory).every((name) => name === file || !name.startsWith('MANIFEST-'))
+  const known = Object.entries({ [file]: content, ...(isOnly && { CURRENT: Buffer.from(`${file}\n`) }) })
+  return known.flatMap(([name, bytes]) => {
+    const found = readNeeded(directory, name)
+    if (found.length < bytes.length || bytes.equals(found.subarray(0, bytes.length))) return []
+    const descriptor = openSync(join(directory, name), 'r+')
+    try {
+      writeSync(descriptor, bytes, 0, bytes.length, 0)
+      fsyncSync(descriptor)
+    } finally {
+      closeSync(descriptor)
+    }
+    return name
+  })
 }
 
 export function fileName(number: number, extension: 'ldb' | 'log'): string {

@@ -12,6 +12,13 @@ import { mayContain, rowsOf, visitEntries } from './table-block.ts'
 /** Takes the error for a part that cannot be read. Unless it throws, the reader continues behind that part. */
 export type OnCorrupt = (error: CorruptFile) => void
 
+export interface TableOptions {
+  /** Whether to find the data blocks without the index if that is corrupt. */
+  readonly salvages?: boolean
+  /** Is called before corruption is reported. Returns whether it has repaired the file. */
+  readonly repair?: ((info: TableInfo) => boolean) | undefined
+}
+
 interface Index {
   /** For each data block, a key that is at least its last one, and below the first one of the next block. */
   readonly keys: readonly Binary[]
@@ -32,18 +39,17 @@ export class Table {
   /** Changes if LevelDB moves the table to another level. */
   info: TableInfo
   readonly #directory: string
-  readonly #salvages: boolean
+  readonly #options: TableOptions
   /** Keeps the file readable after LevelDB has deleted it. Undefined if it is missing or closed. */
   #descriptor: number | undefined
   #index: Index | undefined
   /** The CRC-32 of each step that `verify` has found intact. node:zlib computes it several times as fast as `checksum`. */
   readonly #verified: number[] = []
 
-  /** @param salvages whether to find the data blocks without the index if that is corrupt */
-  constructor(directory: string, info: TableInfo, salvages = false) {
+  constructor(directory: string, info: TableInfo, options: TableOptions = {}) {
     this.info = info
     this.#directory = directory
-    this.#salvages = salvages
+    this.#options = options
     try {
       this.#descriptor = openSync(join(directory, fileName(info.number, 'ldb')), 'r')
     } catch (error) {
@@ -81,6 +87,15 @@ export class Table {
 
   /** Verifies every byte of the file, and yields the bytes of each step. Ends early if the table is closed meanwhile. */
   *verify(): Generator<number> {
+    try {
+      yield* this.#verify()
+    } catch (error) {
+      this.#repairOrThrow(error)
+      yield* this.#verify()
+    }
+  }
+
+  *#verify(): Generator<number> {
     const size = fstatSync(this.#open()).size
     if (size !== this.info.bytes) throw this.#corrupt(`has ${size} bytes instead of ${this.info.bytes}`)
     const { offsets } = this.#readIndex()
@@ -106,7 +121,7 @@ export class Table {
     try {
       this.#index ??= this.#readIndex()
     } catch (error) {
-      if (!this.#salvages || !(error instanceof CorruptFile)) throw error
+      if (!this.#options.salvages || !(error instanceof CorruptFile)) throw error
       this.#index = this.#scanBlocks()
     }
     return this.#index
@@ -114,7 +129,7 @@ export class Table {
 
   /** The file has data blocks, the filters, a block that names the filters, the index and the footer, without gaps. */
   #readIndex(): Index {
-    const { namesAt, indexAt, footerAt } = this.#readFooter()
+    const { namesAt, indexAt, footerAt } = this.#orRepaired(() => this.#readFooter())
     let filters: Buffer | undefined
     const names = this.#block(namesAt, indexAt)
     visitEntries(names, (name, start) => {
@@ -168,7 +183,20 @@ export class Table {
 
   /** The content of the block that ends, with its trailer, at `end`. */
   #block(start: number, end: number): Buffer {
-    return this.#contentOf(this.#read(start, end), start)
+    return this.#orRepaired(() => this.#contentOf(this.#read(start, end), start))
+  }
+
+  #orRepaired<T>(read: () => T): T {
+    try {
+      return read()
+    } catch (error) {
+      this.#repairOrThrow(error)
+      return read()
+    }
+  }
+
+  #repairOrThrow(error: unknown): void {
+    if (!(error instanceof CorruptFile && this.isOpen && this.#options.repair?.(this.info))) throw error
   }
 
   #contentOf(bytes: Buffer, start: number): Buffer {

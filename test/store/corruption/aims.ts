@@ -9,7 +9,7 @@ export function aimsIn(file: string, bytes: Buffer): Record<string, number[]> {
   if (file.endsWith('.ldb')) return inTable(bytes)
   if (file.endsWith('.log')) return inLog(bytes)
   if (file.endsWith('.idx')) return inIndex(bytes)
-  const kind = /MANIFEST|CURRENT|STOPPED|blocks/.exec(file)?.[0] ?? 'state of a feature'
+  const kind = /MANIFEST|CURRENT|STOPPED|blocks|parity/.exec(file)?.[0] ?? 'state of a feature'
   return { [kind]: span(0, bytes.length) }
 }
 

@@ -58,7 +58,7 @@ export async function makeSample(root: string) {
 
   async function open(dir: string) {
     const refusable = (opening) => opening.catch((error) => void refusal(error))
-    const raw = await refusable(openStoreFolder(join(dir, 'store')))
+    const raw = await refusable(openStoreFolder(join(dir, 'store'), { onRepaired() {} }))
     const store = raw && (await refusable(LedgerStore.open(raw, chain.genesis, { fresh: true })))
     const inbox = await refusable(openLevel(join(dir, INBOX)).then(checkedKv))
     const compact = () => Promise.all([raw, inbox].map((kv) => refusable(kv.compact(ALL_KEYS))))

@@ -33,8 +33,8 @@ export async function runTrial(sample, seed: number) {
       isRefused ||= answer === REFUSED
       return answer === REFUSED
     })
-  const withNode = async (use) => {
-    const node = await sample.open(dir)
+  const withNode = async (use, at = dir) => {
+    const node = await sample.open(at)
     await use(node).finally(node.close)
   }
   try {
@@ -50,8 +50,7 @@ export async function runTrial(sample, seed: number) {
         if (random.chance(0.5)) await node.compact().then(() => rightOrRefused(node))
       })
     }
-    // A running node may have replaced its log by a table, which it writes from memory, rebuilt an index file, or
-    // recovered an erasure key.
+    // A running node may have replaced its log by a table, which it writes from memory, or repaired or rebuilt the file.
     const path = join(dir, change.file)
     const isGone = !existsSync(path) || readFileSync(path)[change.at] === change.original
     const findings = await fsck(sample, dir)
@@ -59,7 +58,10 @@ export async function runTrial(sample, seed: number) {
     if (isGone) assert.deepEqual(findings.kept, [])
     else
       assert.ok(findings.damage && names(nameOf(change.file)), `fsck found ${JSON.stringify(findings.kept)}.`)
-    await withNode(rightOrRefused)
+    // A node may repair the file, and would leave nothing for --repair to do.
+    const copy = join(root, 'copy')
+    cpSync(dir, copy, { recursive: true })
+    await withNode(rightOrRefused, copy)
     const isRepaired = change.file.startsWith('store') && !isGone && random.chance(REPAIRED_SHARE)
     if (isRepaired) {
       const { findings, repair } = await checkFolder(taskOf(sample, dir), {
