@@ -704,6 +704,8 @@ export interface Methods {
       }[]
       /** Index of the entry that set the retention policy */
       readonly decision?: number
+      /** The rows of epochs stay when entries are pruned */
+      readonly keepRows?: boolean
       /** Number of entries that this node has pruned */
       readonly entries: number
       /** Bytes of their content */

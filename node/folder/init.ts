@@ -8,7 +8,7 @@ import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { toHex, utf8 } from '../../src/bytes.ts'
 import type { MlDsaAlg } from '../../src/crypto/suite.ts'
-import { createGenesis, FOUNDING_LIMITS } from '../../src/ledger/genesis.ts'
+import { createGenesis, FOUNDING_LIMITS, type GenesisParameters } from '../../src/ledger/genesis.ts'
 import type { Member, Submitter } from '../../src/ledger/member.ts'
 import { defaultCosigners, policyOf } from '../../src/ledger/membership.ts'
 import { printPolicy } from '../../src/notes/policy.ts'
@@ -37,6 +37,8 @@ export interface ClusterOptions {
   readonly submitterKey?: string
   /** Further submitters whose keys already exist. */
   readonly submitters?: readonly Submitter[]
+  /** With DEFAULT_LIMITS, the ledger starts under protocol version 1. */
+  readonly limits?: GenesisParameters['limits']
   /** What features add to the nodes. */
   readonly features?: readonly FeaturePlan[]
 }
@@ -89,7 +91,7 @@ async function makeCluster(options: ClusterOptions): Promise<Cluster> {
     time: Date.now(),
     cosigners: options.cosigners ?? defaultCosigners(options.nodes.length),
     adminQuorum: 1,
-    limits: FOUNDING_LIMITS,
+    limits: options.limits ?? FOUNDING_LIMITS,
   }
   const genesis = await createGenesis(parameters, members, [admin.signer])
   admin.seed.fill(0)

@@ -16,6 +16,8 @@ export interface Workload {
   readonly events: number
   /** Bytes of data per event. Its attributes add about 230. */
   readonly dataBytes: number
+  /** Returns the attributes of the next event. By default, events differ only in their id. */
+  readonly vary?: () => JsonObject
 }
 
 /** The standard workload, for the throughput of one-event entries and for all latencies. */
@@ -41,8 +43,15 @@ export function benchEvent(id: string, dataBytes = SINGLE.dataBytes): JsonObject
 }
 
 /** Makes an entry. The ids of its events derive from `name`. */
-export function benchEntry(name: string, signer: Signer, { events, dataBytes } = SINGLE): Promise<Entry> {
-  const list = Array.from({ length: events }, (_, i) => benchEvent(`${name}-${i}`, dataBytes))
+export function benchEntry(
+  name: string,
+  signer: Signer,
+  { events, dataBytes, vary } = SINGLE,
+): Promise<Entry> {
+  const list = Array.from({ length: events }, (_, i) => ({
+    ...benchEvent(`${name}-${i}`, dataBytes),
+    ...vary?.(),
+  }))
   const payload = utf8(JSON.stringify(events === 1 ? list[0] : list))
   return signEntry(events === 1 ? PAYLOAD_TYPES.event : PAYLOAD_TYPES.batch, payload, signer)
 }

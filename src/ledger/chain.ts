@@ -252,8 +252,8 @@ function checkEpoch(
     throw new RefusedError('unknown-key', `No validator of this ledger has the key ${keyid}.`, { keyid })
   })
   const quorum = epochQuorum(membership)
-  if (signers.length < quorum || new Set(signers).size < signers.length) {
-    throw new RefusedError('not-permitted', `An epoch leaf needs one signature each of ${quorum} validators.`)
+  if (new Set(signers).size < quorum) {
+    throw new RefusedError('not-permitted', `An epoch leaf needs the signatures of ${quorum} validators.`)
   }
   return signers.map(({ nodeKey }, i) => signatureCheck(envelope, i, nodeKey))
 }

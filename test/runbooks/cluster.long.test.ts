@@ -281,6 +281,9 @@ describe('the runbook of each alert about a cluster', function () {
       'mirror-reduced',
       // test/recovery/self-repair.long.test.ts follows its runbook.
       'store-corrupt',
+      // test/completeness/operating.long.test.ts follows their runbooks.
+      'epoch-late',
+      'epoch-differs',
     ]
     const missing = [...rules, ...Object.keys(BUILT_IN)].filter(
       (name) => !rehearsed.has(name) && !elsewhere.includes(name),

@@ -82,5 +82,7 @@ export async function calmCluster(size: number, seed = 1) {
     // A block's time follows what the validators have heard of each other's clocks.
     await until(ANNOUNCED_MS, () => false)
   }
-  return { nodes, until, leader, logs, skip, cast, timeline, random, network }
+  /** From now on, a node may log errors. */
+  const expectErrors = () => Object.assign(world, { lies: true })
+  return { expectErrors, nodes, until, leader, logs, skip, cast, timeline, random, network }
 }

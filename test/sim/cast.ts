@@ -59,9 +59,10 @@ export function castOf(
   suite: SignatureSuite,
   real: boolean,
   hybrid: Hybrid = 'never',
+  limits = DEFAULT_LIMITS,
 ): Promise<Cast> {
-  const name = `${size} ${newcomers} ${real} ${hybrid}`
-  const known = casts.get(name) ?? makeCast(size, newcomers, suite, hybrid)
+  const name = `${size} ${newcomers} ${real} ${hybrid} ${limits.blockBytes}`
+  const known = casts.get(name) ?? makeCast(size, newcomers, suite, hybrid, limits)
   casts.set(name, known)
   return known
 }
@@ -71,6 +72,7 @@ async function makeCast(
   newcomers: number,
   suite: SignatureSuite,
   hybrid: Hybrid,
+  limits: typeof DEFAULT_LIMITS,
 ): Promise<Cast> {
   const founders = NAMES.slice(0, size)
   const names = NAMES.slice(0, size + newcomers)
@@ -101,7 +103,7 @@ async function makeCast(
     time: EPOCH - 1_000,
     cosigners: defaultCosigners(size),
     adminQuorum: ADMINS,
-    limits: DEFAULT_LIMITS,
+    limits,
   }
   const genesis = await createGenesis(parameters, members, admins)
   return { founders, names, genesis, clients, narrow, admins, suite, hybrid, keysOf }

@@ -71,6 +71,10 @@ export class ChainTwin {
         this.#decided(entry, members, () => fail('a decision that too few admins have signed'))
         continue
       }
+      if (entry.payloadType.endsWith('.epoch+json')) {
+        this.#closed(entry, members, () => fail('an epoch that too few validators have signed'))
+        continue
+      }
       const [signature] = entry.signatures
       const submitter = members.submitters.find(({ key }) => keyId(key) === signature?.keyid)
       this.#signed(entries[i]!, submitter?.key, () => fail('an entry that no submitter has signed'))
@@ -93,11 +97,29 @@ export class ChainTwin {
 
   /** A decision has the signatures of enough admins, and no others. */
   #decided(entry: Told, { admins, adminQuorum }: Membership, bad: () => void): void {
+    this.#signedByQuorum(
+      entry,
+      admins.map(({ key }) => key),
+      adminQuorum,
+      bad,
+    )
+  }
+
+  #closed(entry: Told, { validators, cosigners }: Membership, bad: () => void): void {
+    this.#signedByQuorum(
+      entry,
+      validators.map(({ nodeKey }) => nodeKey),
+      cosigners,
+      bad,
+    )
+  }
+
+  #signedByQuorum(entry: Told, keys: readonly PublicKey[], quorum: number, bad: () => void): void {
     const { signatures } = entry
-    if (new Set(signatures.map(({ keyid }) => keyid)).size < adminQuorum) bad()
+    if (new Set(signatures.map(({ keyid }) => keyid)).size < quorum) bad()
     for (const signature of signatures) {
-      const admin = admins.find(({ key }) => keyId(key) === signature.keyid)
-      if (admin) this.#verify(entry, signature.sig, admin.key, bad)
+      const key = keys.find((each) => keyId(each) === signature.keyid)
+      if (key) this.#verify(entry, signature.sig, key, bad)
       else bad()
     }
   }

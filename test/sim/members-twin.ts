@@ -89,6 +89,8 @@ export class MembersTwin {
         this.#checkAdmins(before, envelope, height)
         changes.push(JSON.parse(fromUtf8(envelope.payload)) as Told)
       } else if (envelope.payloadType === PAYLOAD_TYPES.decision) this.#checkAdmins(before, envelope, height)
+      // The twin of the chain judges the signers of an epoch leaf.
+      else if (envelope.payloadType === PAYLOAD_TYPES.epoch) continue
       else if (!envelope.signatures.every(({ keyid }) => before.submitterByKeyId.has(keyid))) {
         this.#fail(`block ${height} holds an entry of someone who is no submitter`)
       }

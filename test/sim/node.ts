@@ -4,6 +4,7 @@
  */
 
 import type { Driver } from '../../consensus/driver.ts'
+import type { Completeness } from '../../node/features/completeness/completeness.ts'
 import { Outbox } from '../../node/kernel/outbox.ts'
 import type { Accusation } from '../../node/ledger/evidence/evidence.ts'
 import { boundBy, type KeyRing, nameSpentKeys } from '../../node/ledger/membership/recovery.ts'
@@ -19,6 +20,7 @@ import type { NodeMember } from '../../src/ledger/member.ts'
 import type { Random } from '../consensus/sim/random.ts'
 import type { Cast, NodeKeys } from './cast.ts'
 import { type DiskPace, isDiskFault, SimDisk } from './disk.ts'
+import { type EpochFiles, lieAboutEpoch, startEpochs } from './epochs.ts'
 import type { Judge, Judged } from './judge.ts'
 import { Liar } from './liar.ts'
 import { Life, MachineClock } from './life.ts'
@@ -88,7 +90,7 @@ export class SimNode implements Judged {
   /** Down for good: it has found that it must not go on. */
   halted = false
   /** The newest rules for blocks that its release knows. */
-  rules = 1
+  rules: number
   /** It has stopped because it is no member any more; its operator may start it again. */
   out = false
   /** Which of its keys it has in place, and how many it has made: the newer ones wait until they are admitted. */
@@ -97,6 +99,9 @@ export class SimNode implements Judged {
   /** The first of its keys that were made since its disk was replaced. */
   freshGeneration = 0
   ledger: LedgerNode | undefined
+  /** Only on a release that knows epochs. */
+  completeness: Completeness | undefined
+  readonly epochFiles: EpochFiles = new Map()
   readonly #world: World
   #memory: Memory | undefined
   #liar: Liar | undefined
@@ -109,6 +114,7 @@ export class SimNode implements Judged {
   constructor(name: string, honest: boolean, world: World) {
     this.name = name
     this.honest = honest
+    this.rules = world.cast.genesis.membership.rules
     this.#world = world
     this.disk = new SimDisk(world.random, world.pace)
     this.clock = new MachineClock(world.timeline)
@@ -272,14 +278,26 @@ export class SimNode implements Judged {
       outbox,
       hints: this.#world.hints(this.name),
       rules: this.rules,
+      onQuestion: (_from, { question }) => this.#answer(question),
       onOut: (why) => void ledger.stop().then(() => life.run(() => this.#out(why))),
     })
     await ledger.start()
     if (!life.alive) return
     outbox.start()
     this.ledger = ledger
+    if (this.rules > 1) {
+      const host = { life, ledger, outbox, logger: this.#logger(life), files: this.epochFiles }
+      this.completeness = startEpochs({ ...host, passes: (point) => this.passes(point) })
+    }
     if (!this.honest) life.every(ACT_MS, () => this.#liar?.act())
     life.every(OPERATOR_MS, () => this.#findOthers())
+  }
+
+  async #answer(question: Uint8Array): Promise<Uint8Array> {
+    const { ledger, completeness } = this
+    if (!ledger || !completeness) return new Uint8Array()
+    const truth = await completeness.answerPeer(question)
+    return this.honest ? truth : lieAboutEpoch(ledger, this.#world.random, question, truth)
   }
 
   /** As its operator would, who finds the node alone: tells it where the others are now, and starts it again. */
@@ -398,14 +416,14 @@ export class SimNode implements Judged {
   }
 
   #logger(life: Life) {
-    const { judge, transcript, lies } = this.#world
+    const { judge, transcript } = this.#world
     return listeningLogger((level, text, { err, error, code }) => {
       if (!life.alive) return
       const why = err === undefined ? error : errorMessage(err)
       const cause = why === undefined ? '' : `: ${why}`
       transcript.note(this.name, () => `${level} ${text}${cause}`)
       const isMeant = isDiskFault(err) || FAULT_CODES.has(String(code)) || /\bdisk\b/i.test(`${text}${cause}`)
-      if (level !== 'warn' && this.honest && !lies && !isMeant) {
+      if (level !== 'warn' && this.honest && !this.#world.lies && !isMeant) {
         judge.fail(`${this.name} logs ${level}: ${text}${cause}`)
       }
     })
@@ -438,6 +456,7 @@ export class SimNode implements Judged {
   loseDisk(): void {
     this.crash(true)
     this.disk.wipe()
+    this.epochFiles.clear()
     this.diskLost = true
     this.freshGeneration = this.generations
     this.#world.judge.forgets(this.name)
@@ -464,6 +483,7 @@ export class SimNode implements Judged {
     this.#life = undefined
     this.#doom = undefined
     this.ledger = undefined
+    this.completeness = undefined
     this.#driver = undefined
     this.disk.crash(power)
     this.#world.transcript.note(this.name, () => (power ? 'loses power' : 'dies'))

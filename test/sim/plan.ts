@@ -20,6 +20,8 @@ export interface SimOptions {
   readonly hybrid?: Hybrid
   /** 1: monotonic clocks have fractions, and one wall clock jumps far (`wrong-clocks.ts`). */
   readonly wrongClocks?: number
+  /** 1: the ledger has protocol version 2, and nodes are asked to close epochs. No seed chooses this. */
+  readonly epochs?: number
 }
 
 export interface Plan {
@@ -33,6 +35,7 @@ export interface Plan {
   /** The disk of one node will be replaced by an old copy of it. */
   readonly oldCopy: boolean
   readonly hybrid: Hybrid
+  readonly epochs: boolean
   readonly pace: Pace
   readonly weather: Weather
   readonly kinds: readonly FaultKind[]
@@ -75,6 +78,7 @@ export function planOf(random: Random, options: SimOptions): Plan {
     newcomers: changes > 0 ? Math.min(newcomers, NODES_MAX - nodes) : 0,
     oldCopy,
     hybrid: options.hybrid ?? drawnHybrid,
+    epochs: options.epochs === 1,
     pace: {
       syncMaxMs: random.pick([2, 10, 40]),
       readMaxMs: random.chance(0.3) ? random.int(1, 5) : 0,

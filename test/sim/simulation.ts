@@ -3,9 +3,11 @@
  * delay follow from it. First come faults; then everything is healed, and the cluster must agree and make new
  * entries final within a bounded time. A violation replays with the same seed, to the last event.
  */
+
 import { useNativeCode } from '../../node/crypto/native.ts'
 import type { SignatureSuite } from '../../src/crypto/suite.ts'
 import { decodeEntry } from '../../src/ledger/entry.ts'
+import { DEFAULT_LIMITS, FOUNDING_LIMITS } from '../../src/ledger/genesis.ts'
 import type { NodeMember } from '../../src/ledger/member.ts'
 import { isHybrid } from '../../src/ledger/membership.ts'
 import { Random } from '../consensus/sim/random.ts'
@@ -16,6 +18,7 @@ import { diagram } from './diagram.ts'
 import { injectFault, putBackOldCopy, type Stage } from './faults.ts'
 import { type Call, type FinalChain, History } from './history.ts'
 import { Judge } from './judge.ts'
+import { checkComplete } from './judge-epochs.ts'
 import { checkLight } from './judge-light.ts'
 import { EPOCH } from './life.ts'
 import { FINE, SimNetwork } from './network.ts'
@@ -62,7 +65,8 @@ export async function simulate(seed: number, options: SimOptions = {}): Promise<
   const random = new Random(seed)
   const plan = planOf(random, options)
   const suite = plan.realSignatures ? synchronousSuite : standInSuite
-  const cast = await castOf(plan.nodes, plan.newcomers, suite, plan.realSignatures, plan.hybrid)
+  const limits = plan.epochs ? FOUNDING_LIMITS : DEFAULT_LIMITS
+  const cast = await castOf(plan.nodes, plan.newcomers, suite, plan.realSignatures, plan.hybrid, limits)
   const simulation = new Simulation(seed, plan, cast, random)
   // What no code catches ends a real process.
   const unheard = (reason: unknown) =>
@@ -183,6 +187,7 @@ class Simulation {
     for (const client of this.#clients) void client.run()
     for (const admin of this.#admins) void admin.run()
     void this.#renewer.renew()
+    if (this.#plan.epochs) this.#requestEpochs()
     if (this.#plan.oldCopy) this.#stage.later(random.int(2_000, 6_000), () => putBackOldCopy(this.#stage))
     const fault = () => {
       injectFault(this.#stage, kinds)
@@ -194,6 +199,43 @@ class Simulation {
     this.#heal()
     await this.#recover()
     if (this.#judge.violation === undefined) await this.#judgeTheEnd()
+    if (this.#plan.epochs && this.#recovered && !this.#mayStandStill) await this.#judgeEpochs()
+  }
+
+  #requestEpochs(): void {
+    const { random, later } = this.#stage
+    later(random.int(200, 2_000), () => {
+      const { life, completeness } = random.pick(this.#nodes)
+      // Its disk may fail.
+      life?.run(() => void completeness?.closer.close(undefined, 1_000).catch(() => {}))
+      this.#requestEpochs()
+    })
+  }
+
+  /** Each honest member closes an epoch, and proves what the chain has. */
+  async #judgeEpochs(): Promise<void> {
+    const { random, faults } = this.#stage
+    const endMs = this.#timeline.now + LIARS_RECOVERY_MS_MAX
+    const members = this.#honest.filter((node) => this.#isMember(node))
+    let left = members.length
+    const prove = async ({ name, ledger, completeness, disk }: SimNode) => {
+      disk.heal()
+      const { closed, reach } = await completeness!.closer.close(undefined, LIARS_RECOVERY_MS_MAX)
+      if (!closed) return
+      const [chain, to] = [this.#judge.blocks.branch(this.#tip), Date.parse(reach!)]
+      const node = { ledger: ledger!, completeness: completeness! }
+      const broken =
+        (await checkComplete(node, chain, '', 0, to)) ??
+        (await checkComplete(node, chain, '/', random.int(EPOCH, to - 1), to))
+      if (broken !== undefined) this.#judge.fail(`${name} ${broken}`)
+      faults['epochs proved'] = ledger!.view().cluster.epochs!.count
+      left--
+    }
+    for (const node of members) void prove(node)
+    while (left > 0 && this.#judge.violation === undefined) {
+      await this.#until(this.#timeline.now + LOOK_EVERY_MS)
+      if (this.#timeline.now > endMs) this.#judge.fail(`no epoch is closed and proved: ${this.#describe()}`)
+    }
   }
 
   /**

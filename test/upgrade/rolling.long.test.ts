@@ -2,12 +2,14 @@
  * Upgrades of a running ledger, with a process for each node, while clients log events. In the end the ledger has each event
  * once, and the proofs of all releases are valid.
  */
+
 import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { createClient } from '../../node/client/transport.ts'
 import { VERSION } from '../../node/platform/version.ts'
 import { RULES } from '../../src/ledger/rules.ts'
-import { qat, scratch } from '../cli/run-qat.ts'
+import { qat, run, scratch } from '../cli/run-qat.ts'
 import { freeDevnetPort } from '../support/free-ports.ts'
 import { type Edit, earlierRelease, editedRelease } from '../support/releases.ts'
 import { LoadedLedger } from './loaded-ledger.ts'
@@ -41,6 +43,24 @@ describe('an upgrade from the release before, under load', function () {
   it('can be taken back in the same way', async () => {
     await ledger!.replaceAll(earlier, EARLIER_VERSION)
     await ledger!.keepProof('charlie')
+  })
+
+  it('activates epochs once all nodes are upgraded, and indexes the past', async () => {
+    await ledger!.replaceAll(undefined, VERSION)
+    const signing = ['--admin-key', path('net', 'admin.key'), '--policy', path('net', 'policy'), '--yes']
+    const { code, stderr } = await qat(['member', 'rules', ...signing, '--rpc', ledger!.rpc])
+    assert.equal(code, 0, stderr)
+    await ledger!.goesOn()
+    const { call } = createClient(ledger!.rpc, { timeoutMs: 70_000 })
+    const { reach } = await call('epoch.close', { timeoutMs: 60_000 })
+    const period = { from: '2020-01-01T00:00:00Z', to: reach }
+    const { epochs } = await call('entry.complete', { questions: [{ type: '*' }], ...period })
+    assert.equal(epochs[0].record.first, 0)
+
+    const id = await ledger!.submit('alpha', 'after the first epoch')
+    assert.equal((await qat(['prove', id, '--out', path('proof'), '--rpc', ledger!.rpc])).code, 0)
+    const verified = await run([earlier!, 'verify', path('proof'), '--policy', path('net', 'policy')])
+    assert.equal(verified.code, 0, verified.stdout + verified.stderr)
   })
 
   it('loses nothing and doubles nothing, and every proof is valid', () => ledger!.check())

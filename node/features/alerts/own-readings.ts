@@ -8,6 +8,7 @@ import type { Reading } from './judge.ts'
 import {
   diskReading,
   endingReading,
+  epochReadings,
   type Lasting,
   LastMinute,
   mirrorReadings,
@@ -20,6 +21,8 @@ import {
 
 const METERS = [
   'submissions_total',
+  'epoch_overdue_seconds',
+  'epochs_differing',
   'qkd_certificate_end_timestamp_seconds',
   'qkd_qber',
   'qkd_link_state',
@@ -64,6 +67,8 @@ export class OwnReadings {
         .statuses()
         .map((status) => sourceReading(name, status)),
     )
+    const [overdue] = measured.epoch_overdue_seconds
+    if (overdue) own.push(...epochReadings(name, overdue.value, measured.epochs_differing[0]!.value))
     const [waiting] = measured.webhook_waiting
     if (waiting) own.push(webhooksReading(name, waiting.value, measured.webhook_waiting_seconds[0]!.value))
     const { endings, nodes, store } = reader.view().cluster

@@ -136,6 +136,16 @@ export function storeReading(
   }
 }
 
+/** @param seconds for which the next epoch leaf has been due */
+export function epochReadings(node: string, seconds: number, differing: number): Reading[] {
+  const late = `${node} has waited ${s(seconds)} for the next epoch leaf. New proofs of completeness and pruning wait too.`
+  const differs = `The final record of ${counted(differing, 'epoch')} differs from the blocks of ${node}, which signs no more epochs. Run "qat audit".`
+  return [
+    { rule: 'epoch-late', subject: node, value: seconds, lastedMs: 1_000 * seconds, text: late },
+    { rule: 'epoch-differs', subject: node, value: differing, text: differs },
+  ]
+}
+
 export function refusedReading(node: string, count: number): Reading {
   const text = `${node} refused ${count} entries within a minute: their signature or key is not valid.`
   return { rule: 'refused-signatures', subject: node, value: count, text }

@@ -84,6 +84,20 @@ export const BUILT_IN = builtIn({
     severity: 'warning',
     judge: 'node',
   },
+  'epoch-late': {
+    watches: 'how long an epoch has ended without its leaf becoming final',
+    threshold: 600,
+    unit: 's',
+    severity: 'warning',
+    judge: 'node',
+  },
+  'epoch-differs': {
+    watches: 'epochs whose final record differs from the one that a node computes from its blocks',
+    threshold: 1,
+    unit: 'epochs',
+    severity: 'critical',
+    judge: 'node',
+  },
   'certificate-ends': {
     watches: "warnings 60, 30 and 7 days before a node's certificate expires, and after it has expired",
     threshold: 60,

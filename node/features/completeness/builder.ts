@@ -71,18 +71,23 @@ export class Builder {
     if (block.leaves.some(({ claims }) => claims[0]?.type === EPOCH_REQUEST_TYPE)) this.#requests++
   }
 
+  /** Compares the node's own epochs with the final ones up to the number `newest`. */
   async #compare(newest: number): Promise<void> {
+    const final = async (number: number) => (await this.#ports.epochs.leaves.recorded(number))!.record
     for (const [number, own] of this.#computed) {
       if (number > newest) return
-      const final = await this.#ports.epochs.leaves.recorded(number)
-      if (!final) return
-      if (epochRecordHash(final.record) !== epochRecordHash(own)) {
-        await this.#rows.differs(number)
-        // All later records follow from this one.
-        this.#computed.clear()
-        this.#open = undefined
-      }
+      if (epochRecordHash(await final(number)) !== epochRecordHash(own)) return this.#differs(number)
       this.#computed.delete(number)
     }
+    const open = this.#open
+    if (!open || open.start.number > newest) return
+    if (open.end > (await final(open.start.number)).end) await this.#differs(open.start.number)
+  }
+
+  async #differs(number: number): Promise<void> {
+    await this.#rows.differs(number)
+    // All later records follow from this one.
+    this.#computed.clear()
+    this.#open = undefined
   }
 }

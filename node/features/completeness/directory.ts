@@ -1,8 +1,10 @@
 /** The directory `epochs/` of a node. All its files are derived from the ledger, and are in no backup. */
+
 import { closeSync, openSync, readSync } from 'node:fs'
 import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { makeFolder, replaceFile, syncFolder } from '../../platform/durable-file.ts'
+import { systemCode } from '../../platform/system-code.ts'
 import type { ReadAt } from './rows-file.ts'
 
 /**
@@ -22,9 +24,12 @@ export interface Directory {
 }
 
 export async function openDirectory(path: string): Promise<Directory> {
-  await makeFolder(path, 0o700)
+  const names = await readdir(path).catch((error: unknown) => {
+    if (systemCode(error) === 'ENOENT') return []
+    throw error
+  })
   const numbers = new Map<string, Set<number>>(KINDS.map((kind) => [kind, new Set()]))
-  for (const name of await readdir(path)) {
+  for (const name of names) {
     const [, number, kind = ''] = /^(\d+)\.(\w+)$/.exec(name) ?? []
     numbers.get(kind)?.add(Number(number))
     // A crash has left this draft. It may name entries that are pruned later.
@@ -34,7 +39,6 @@ export async function openDirectory(path: string): Promise<Directory> {
   return {
     numbers: (kind) => numbers.get(kind)!,
     async write(number, kind, bytes = new Uint8Array()) {
-      // The operator may have deleted the directory.
       await makeFolder(path, 0o700)
       await replaceFile(pathOf(number, kind), bytes)
       numbers.get(kind)!.add(number)

@@ -14,6 +14,7 @@ export const RetentionView = Type.Object({
   rules: Type.Array(Type.Object({ ...Patterns, days: Type.Integer() })),
   holds: Type.Array(Type.Object({ name: Type.String(), reason: Type.String(), ...Patterns })),
   decision: Type.Optional(Type.Integer({ description: 'Index of the entry that set the retention policy' })),
+  keepRows: Type.Optional(Type.Boolean({ description: 'The rows of epochs stay when entries are pruned' })),
   entries: Type.Integer({ description: 'Number of entries that this node has pruned' }),
   bytes: Type.Integer({ description: 'Bytes of their content' }),
   minimumIndex: Type.Unsafe<number>({
@@ -36,11 +37,12 @@ export function retentionMethods(pruning: Pruning): readonly Method[] {
       async handle() {
         const problem = await pruning.look().then(() => pruning.problem, errorMessage)
         const { retention, state } = pruning
-        const { rules = [], holds = [], decision } = retention ?? {}
+        const { rules = [], holds = [], decision, keepRows } = retention ?? {}
         return {
           rules: rules.map((rule) => ({ ...rule, sources: [...rule.sources], types: [...rule.types] })),
           holds: holds.map((hold) => ({ ...hold, sources: [...hold.sources], types: [...hold.types] })),
           ...(decision !== undefined && { decision }),
+          ...(keepRows && { keepRows }),
           entries: state.entries,
           bytes: state.bytes,
           minimumIndex: pruning.minimumIndex,

@@ -47,6 +47,8 @@ export interface Retention {
   readonly holds: readonly Hold[]
   /** Leaf of the decision with the rules. */
   readonly decision?: number
+  /** Whether the rows of epochs stay when their entries are pruned. The completeness feature carries this out. */
+  readonly keepRows?: true
 }
 
 const RULES_MAX = 256
@@ -80,12 +82,10 @@ export function retentionOf(decisions: readonly Decided[]): Retention {
       holds.delete(String(subject))
     }
   }
+  const policy = rules && fields(dataOf(rules, DECISION_TYPES.rules), 'The decision', ['rules'], ['keepRows'])
   return {
-    rules: rules
-      ? rulesFromJson(
-          fields(dataOf(rules, DECISION_TYPES.rules), 'The decision', ['rules'], ['keepRows']).rules,
-        )
-      : [],
+    rules: policy ? rulesFromJson(policy.rules) : [],
+    ...(policy?.keepRows === true && { keepRows: true }),
     holds: [...holds].map(([name, hold]) => holdFromJson(name, dataOf(hold, DECISION_TYPES.hold))),
     ...(rules && { decision: rules.index }),
   }

@@ -119,7 +119,8 @@ export class Proposer {
     const entries = opening || !before ? [] : await this.#choose(tail.hash, before)
     if (!opening && entries.length === 0 && !(before && endsDay(before, time))) return false
     const isCurrent = () => raft.tail.hash === tail.hash && raft.term === term
-    if (!isCurrent()) return true
+    // A transfer of leadership may have begun meanwhile. If it fails, this height would be sealed a second time.
+    if (!isCurrent() || !raft.canPropose()) return true
     const state = unapplied.stateAfter(tail.hash)
     invariant(state, 'The tail of the log is unknown to the ledger.', { height: tail.height })
     const place = nextPlace(state, term, name, time)

@@ -1,6 +1,8 @@
 /** `qat privacy retention`: how long the content of entries is kept, and what must be kept longer. */
+
 import type { Command } from 'commander'
 import { type Json, object } from '../../../../src/json.ts'
+import { EPOCH_RULES } from '../../../../src/ledger/rules.ts'
 import {
   type DecisionOptions,
   decide,
@@ -61,7 +63,11 @@ export function addRetentionCommand(program: Command): void {
     .argument('[file]', 'JSON file with the rules')
     .description('set the retention policy')
     .option('--days <count>', 'without a file: keep events for this many days', wholeNumber(1, 36_500))
-  addDecision(withPatterns(set), async (file, { days, source, type }) => {
+    .option(
+      '--keep-rows',
+      'keep the sources, types and hashed subjects of pruned events, for proofs of completeness',
+    )
+  addDecision(withPatterns(set), async (file, { days, source, type, keepRows, ...target }) => {
     if ((file === undefined) === (days === undefined))
       throw new OperationError('usage', 'Give either a file with rules or --days.')
     const given = file === undefined ? undefined : await readJsonInput(file, RULES_BYTES_MAX)
@@ -69,16 +75,17 @@ export function addRetentionCommand(program: Command): void {
       file === undefined
         ? rulesFromJson([{ sources: [...source], types: [...type], days: days! }])
         : inFile(file, () => rulesFromJson(given))
+    if (keepRows) await checkHasEpochs(target)
     return {
       decision: {
         type: DECISION_TYPES.rules,
         subject: 'retention',
-        data: { rules: rules as unknown as Json },
+        data: { rules: rules as unknown as Json, ...(keepRows && { keepRows }) },
       },
       explanation:
         rules.length === 0
           ? 'Everything is kept forever from now on. Pruned content is not restored.'
-          : `The nodes permanently prune the content of older entries:\n\n${rulesTable(rules)}`,
+          : `The nodes permanently prune the content of older entries:\n\n${rulesTable(rules)}\n\n${rowsText(keepRows)}`,
     }
   })
   const hold = retention
@@ -123,13 +130,30 @@ export function addRetentionCommand(program: Command): void {
   })
 }
 
+/** Nodes of earlier releases could not read the decision, and would stop pruning. */
+async function checkHasEpochs(target: Target): Promise<void> {
+  const { rules } = readReply(await ask(target, 'membership.get', {}), (value) =>
+    object(value, 'The response'),
+  )
+  if (Number(rules) >= EPOCH_RULES) return
+  const message = `--keep-rows needs protocol version ${EPOCH_RULES}. Activate it with "qat ledger member rules".`
+  throw new OperationError('refused', message)
+}
+
+function rowsText(keepRows: boolean | undefined): string {
+  return keepRows
+    ? 'Sources, types and hashed subjects stay on the nodes, for proofs of completeness.'
+    : 'No new proof of completeness can cover an epoch with a pruned entry; see --keep-rows.'
+}
+
 function withPatterns(command: Command): Command {
   return command
     .option('--source <pattern...>', 'events from these sources; * matches any text', ['*'])
     .option('--type <pattern...>', 'events of these types; * matches any text', ['*'])
 }
 
-type Given = DecisionOptions & Patterns & { readonly days?: number; readonly reason?: string }
+type Given = DecisionOptions &
+  Patterns & { readonly days?: number; readonly reason?: string; readonly keepRows?: true }
 
 interface Planned {
   readonly decision: { readonly type: string; readonly subject: string; readonly data: Record<string, Json> }
@@ -158,9 +182,10 @@ async function present(target: Target): Promise<RetentionView> {
 async function status(options: RpcOptions): Promise<void> {
   const view = await present(options)
   if (options.json) return printJson(view)
-  const { rules, holds, entries, bytes, minimumIndex, lastRound, problem } = view
+  const { rules, holds, entries, bytes, minimumIndex, lastRound, problem, keepRows } = view
   const parts = [
     rules.length === 0 ? 'Everything is kept forever.' : rulesTable(rules),
+    ...(keepRows ? [rowsText(keepRows)] : []),
     ...holds.map(
       (hold) =>
         `${printable(`Hold ${hold.name}: ${hold.reason}`)}\n${patternsText(hold.sources, hold.types)}`,
