@@ -301,7 +301,7 @@ export const SUITES: readonly Suite[] = [
     name: 'recovery',
     tests: long('recovery'),
     paths: [...ORDERING, 'node/net/**', 'node/cli/commands/{backup,fsck,restore}.ts'],
-    seconds: 390,
+    seconds: 440,
     maySkip: MAY_NOT_MOUNT,
   },
   {

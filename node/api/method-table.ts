@@ -1338,6 +1338,16 @@ export type ClusterStatus = {
     /** RFC 3339, UTC */
     readonly reach?: string
   }
+  /** The progress of a start from an archive. Absent once all went well */
+  readonly archiveStart?: {
+    readonly phase: 'importing' | 'verifying' | 'verified' | 'invalid'
+    /** The last block that was imported or verified, or the invalid one */
+    readonly height: number
+    /** The last block to import or to verify */
+    readonly target: number
+    /** Why the import has ended early */
+    readonly problem?: string
+  }
   /** Certificates of this node that expire soon */
   readonly endings: {
     /** Purpose of the certificate */

@@ -220,6 +220,20 @@ export const ClusterStatus = Type.Object({
       },
     ),
   ),
+  archiveStart: Optional(
+    Type.Object(
+      {
+        phase: Type.Enum(['importing', 'verifying', 'verified', 'invalid']),
+        height: Type.Integer({
+          minimum: 0,
+          description: 'The last block that was imported or verified, or the invalid one',
+        }),
+        target: Type.Integer({ minimum: 0, description: 'The last block to import or to verify' }),
+        problem: Optional(Type.String({ description: 'Why the import has ended early' })),
+      },
+      { description: 'The progress of a start from an archive. Absent once all went well' },
+    ),
+  ),
   endings: Type.Array(
     Type.Object({
       use: Type.String({ description: 'Purpose of the certificate' }),

@@ -37,6 +37,7 @@ import type { Accusation } from '../ledger/evidence/evidence.ts'
 import { LedgerNode } from '../ledger/node.ts'
 import { peerSources } from '../ledger/scrub/peer-sources.ts'
 import { Scrubber } from '../ledger/scrub/scrubber.ts'
+import { ArchiveStart } from '../ledger/sync/import/archive-start.ts'
 import { rpcSource } from '../ledger/sync/rpc-source.ts'
 import { REKEY_LIMITS } from '../links/session.ts'
 import { createNetwork } from '../net/libp2p-network.ts'
@@ -79,6 +80,8 @@ export interface StartOptions extends OwnSettings {
   readonly given?: Readonly<Record<string, JsonObject>>
   /** Makes the node an observer, which follows the ledger by these nodes, and not as a member. */
   readonly sources?: readonly { readonly rpc: string; readonly token?: string }[]
+  /** An archive from which a node without blocks imports the ledger. */
+  readonly fromArchive?: string
   /** The file of tokens, if it is not that in the node's folder. */
   readonly tokens?: string
   /** Decrypts key files. */
@@ -281,24 +284,30 @@ async function startOnce(
             random: (bytes) => new Uint8Array(randomBytes(bytes)),
           },
         })
+    const otherNodes = () => sources ?? peerSources(network, store)
     const scrubber = new Scrubber({
       store,
       repairedFiles,
       featureStores: kernel.stores,
-      sources: () => sources ?? peerSources(network, store),
+      sources: otherNodes,
       periodMs: (config.scrubHours ?? SCRUB_HOURS) * 3_600_000,
       clock: systemClock,
       logger,
       meters,
       onFatal: (error) => void onFatal(error),
     })
+    const suites = verifyQueue(suite)
+    const archiveStart = await ArchiveStart.open(
+      { store, suite: suites.past, sources: otherNodes, clock: systemClock, logger, meters },
+      options.fromArchive,
+    )
     const node = await LedgerNode.open({
       name,
       store,
       network,
       clock: systemClock,
       random: Math.random,
-      suites: verifyQueue(suite),
+      suites,
       nodeKey: keys.node,
       cosigner: keys.cosigner,
       gateway: keys.gateway,
@@ -315,6 +324,7 @@ async function startOnce(
       steps: kernel.steps,
       endings: () => kernel.endings(),
       scrubbed: () => scrubber.status,
+      archiveStart: () => archiveStart.status,
       hints: peers,
       onOut: (why) => void stop().then(() => onOut(why)),
       onQuestion: async (from, { feature, question }) => {
@@ -333,6 +343,8 @@ async function startOnce(
       (...question) => node.askFeature(...question),
     )
     closers.push(() => node.stop())
+    closers.push(() => archiveStart.stop())
+    archiveStart.start((why, work) => node.hold(why, work))
     await node.start()
     closers.push(() => scrubber.stop())
     scrubber.start()

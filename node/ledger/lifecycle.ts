@@ -5,7 +5,7 @@
  * These steps run one after the other. Writes that are due before the next replica opens, such as the mark that the
  * store has forgotten signatures, stay due until they succeed.
  */
-import { errorMessage, invariant } from '../../src/errors.ts'
+import { errorMessage, invariant, type QatError } from '../../src/errors.ts'
 import type { Clock } from '../platform/clock.ts'
 import type { Logger } from '../platform/logger.ts'
 import { SerialQueue } from '../platform/serial-queue.ts'
@@ -35,6 +35,8 @@ export class Lifecycle<P extends Pick<Replica, 'start' | 'halt' | 'ended' | 'sto
   /** Work to do in this order before the next replica opens. */
   readonly #due: (() => Promise<void>)[] = []
   #suspended: StoreError | undefined
+  #held: QatError | undefined
+  readonly #stopping = new AbortController()
   #started = false
   #stopped = false
   #failed = false
@@ -57,9 +59,13 @@ export class Lifecycle<P extends Pick<Replica, 'start' | 'halt' | 'ended' | 'sto
     return this.#replica
   }
 
-  /** Set while the disk does not work. Then the node writes nothing. */
-  get suspended(): StoreError | undefined {
-    return this.#suspended
+  /** Set while no replica runs, because the disk does not work or because of `hold`. */
+  get suspended(): QatError | undefined {
+    return this.#suspended ?? this.#held
+  }
+
+  get isHeld(): boolean {
+    return this.#held !== undefined
   }
 
   start(): void {
@@ -71,6 +77,7 @@ export class Lifecycle<P extends Pick<Replica, 'start' | 'halt' | 'ended' | 'sto
   /** Hands leadership over if it can. Resolves when all writes have ended. */
   async stop(): Promise<void> {
     this.#stopped = true
+    this.#stopping.abort()
     this.#cancel()
     await this.#queue.idle()
     await this.#replica?.stop()
@@ -81,6 +88,23 @@ export class Lifecycle<P extends Pick<Replica, 'start' | 'halt' | 'ended' | 'sto
     this.#replica?.halt()
     this.#due.push(prepare)
     this.#enqueue(() => this.#replaceAll())
+  }
+
+  /**
+   * Like `replace`, for long work, which must end when its signal is aborted. Clients are told `why` meanwhile. Resolves
+   * after the work, when the next replica is open or the node stops.
+   */
+  hold(why: QatError, work: (signal: AbortSignal) => Promise<void>): Promise<void> {
+    this.#held = why
+    return new Promise((resolve) =>
+      this.replace(async () => {
+        await work(this.#stopping.signal)
+        this.#enqueue(async () => {
+          if (this.#held === why) this.#held = undefined
+          resolve()
+        })
+      }),
+    )
   }
 
   /** The replica cannot go on. If the disk has failed, another is opened when the disk works again. */

@@ -87,6 +87,7 @@ export interface LedgerNodePorts extends Omit<ReplicaPorts, Provided>, Membershi
   readonly outbox: Pick<Outbox, 'record' | 'size'>
   readonly endings?: ViewPorts['endings']
   readonly scrubbed?: ViewPorts['scrubbed']
+  readonly archiveStart?: ViewPorts['archiveStart']
   /** Is told about the steps of entries, to trace them. */
   readonly steps?: StepListener | undefined
 }
@@ -232,6 +233,12 @@ export class LedgerNode implements LedgerService {
     })
     this.#lifecycle.start()
     for (const accusation of this.#evidence.accusations) this.#report(accusation)
+  }
+
+  /** Takes the node out of the ledger while `work` runs, which may add blocks to the store. See `Lifecycle.hold`. */
+  async hold(...given: Parameters<Lifecycle<Replica>['hold']>): Promise<void> {
+    await this.#lifecycle.hold(...given)
+    this.#onFinal(this.replica.finalSize)
   }
 
   async stop(): Promise<void> {

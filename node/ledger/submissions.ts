@@ -1,7 +1,7 @@
 /** Submissions of clients: admits an entry, and answers when it has reached the stage that the client asked for. */
 
 import type { Signer } from '../../src/crypto/suite.ts'
-import { errorCode, errorMessage, RefusedError } from '../../src/errors.ts'
+import { errorCode, errorMessage, type QatError, RefusedError } from '../../src/errors.ts'
 import type { Entry } from '../../src/ledger/entry.ts'
 import type { ForeignEnvelope } from '../../src/ledger/foreign-envelope.ts'
 import type { Submission } from '../api/results.ts'
@@ -337,7 +337,7 @@ function notRecorded(id: string, rejection: Rejection): ServiceError {
 /** Tells the client that this request cannot have recorded the entry. */
 const UNTAKEN = { taken: false } as const
 
-function unavailable(cause: StoreError, facts: { readonly taken?: false } = {}): ServiceError {
+function unavailable(cause: QatError, facts: { readonly taken?: false } = {}): ServiceError {
   const message = `This node accepts no entries at the moment. ${cause.message}`
   return new ServiceError('unavailable', message, {
     retryAfterMs: 2 * DISK_CHECK_MS,

@@ -36,7 +36,7 @@ export interface ViewPorts {
   readonly pool: Pick<Pool, 'size'>
   readonly gateway: Signer
   readonly outbox: Pick<Outbox, 'size'>
-  readonly lifecycle: Pick<Lifecycle<Replica>, 'replica' | 'suspended'>
+  readonly lifecycle: Pick<Lifecycle<Replica>, 'replica' | 'suspended' | 'isHeld'>
   readonly members: Pick<MembershipWatch, 'standingIn' | 'recoveryNote'>
   readonly evidence: () => Pick<EvidenceCollector, 'accusations'>
   readonly reader: () => Pick<LedgerReader, 'policy'>
@@ -45,6 +45,7 @@ export interface ViewPorts {
   readonly rules?: number
   /** Certificates that end soon. */
   readonly endings?: (() => readonly Ending[]) | undefined
+  readonly archiveStart?: (() => ClusterStatus['archiveStart']) | undefined
   /** What the scrubber has found. */
   readonly scrubbed?: (() => NonNullable<ClusterStatus['store']>) | undefined
 }
@@ -88,7 +89,8 @@ export class View implements LedgerView {
     const { cosigners, sequence } = membership
     const nodes = this.#nodes(own)
     const takesEntries = suspended === undefined && standing !== 'outside'
-    const reads = !replica.isBehind
+    const reads = !replica.isBehind && !lifecycle.isHeld
+    const archiveStart = this.#ports.archiveStart?.()
     const follows = takesEntries && reads && replica.source !== undefined
     const common = { ...(leader === undefined ? {} : { leader }), cosigners, nodes }
     return {
@@ -100,11 +102,12 @@ export class View implements LedgerView {
       ready:
         standing === 'observer'
           ? { reads, entries: follows, final: follows && replica.aliveMs !== undefined }
-          : readinessOf(common, takesEntries, stall.isStalled),
+          : { ...readinessOf(common, takesEntries, stall.isStalled), reads: !lifecycle.isHeld },
       sequence,
       ...(note === undefined ? {} : { note }),
       ...this.#epochs,
       ...(scrubbed && { store: scrubbed() }),
+      ...(archiveStart && { archiveStart }),
       endings: endings().map(({ use, endsAt, warning, text }) => {
         return { use, ends: formatInstant(endsAt), days: warning, text }
       }),

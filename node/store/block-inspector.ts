@@ -56,7 +56,7 @@ export interface Inspected {
 }
 
 /** Keys and values in turn, concatenated. */
-interface PackedRecords {
+export interface PackedRecords {
   readonly bytes: Uint8Array
   readonly lengths: Uint32Array
 }
@@ -162,7 +162,7 @@ export function claimedPlace(bytes: Uint8Array): Place | undefined {
   }
 }
 
-export function leafHashesIn({ leafHashes }: Inspected): Uint8Array[] {
+export function leafHashesIn({ leafHashes }: Pick<Inspected, 'leafHashes'>): Uint8Array[] {
   return Array.from({ length: leafHashes.length / HASH_BYTES }, (_, i) =>
     leafHashes.subarray(i * HASH_BYTES, (i + 1) * HASH_BYTES),
   )
@@ -174,11 +174,16 @@ const NO_ROOT = new Uint8Array(HASH_BYTES)
 function packRecords(height: number, writes: readonly KvWrite[]): PackedRecords {
   const last = new Map(writes.map((write) => [nameOf(write.key), write]))
   last.delete(nameOf(factsKey(height)))
-  const parts = [...last.values()].flatMap(({ key, value }) => [key, value!])
+  return packWrites([...last.values()])
+}
+
+export function packWrites(writes: readonly KvWrite[]): PackedRecords {
+  const parts: Uint8Array[] = []
+  for (const { key, value } of writes) parts.push(key, value!)
   return { bytes: joined(parts), lengths: Uint32Array.from(parts, ({ length }) => length) }
 }
 
-export function recordsIn({ records }: Inspected): KvWrite[] {
+export function recordsIn({ records }: Pick<Inspected, 'records'>): KvWrite[] {
   invariant(records, 'The inspection has the records of its block.')
   const { bytes, lengths } = records
   const writes: KvWrite[] = []

@@ -27,6 +27,8 @@ import type { KvWrite } from './kv.ts'
 export interface AppliedBlock {
   readonly block: Block
   readonly entries: readonly Entry[]
+  /** In place of the entries: their `leafWrites`, as another thread has derived them. */
+  readonly derived?: readonly KvWrite[]
 }
 
 const ATTRIBUTES = Object.keys(INDEXED) as IndexedAttribute[]
@@ -52,7 +54,8 @@ export function lookupWrites(applied: AppliedBlock): KvWrite[] {
   return leafWrites(applied).filter(({ key }) => isLookupKey(key))
 }
 
-function leafWrites({ block, entries }: AppliedBlock): KvWrite[] {
+export function leafWrites({ block, entries, derived }: AppliedBlock): readonly KvWrite[] {
+  if (derived) return derived
   const { firstIndex } = block.seal
   const writes: KvWrite[] = []
   for (const [i, hash] of block.leafHashes.entries()) {

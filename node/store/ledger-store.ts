@@ -21,6 +21,7 @@ import { Certificates } from './certificates.ts'
 import { checkedKv } from './checked-kv.ts'
 import type { AppliedBlock } from './derived.ts'
 import { DISK_RESERVE_BYTES } from './disk-space.ts'
+import { Imports } from './imports.ts'
 import type { StoreKv } from './indexed-kv.ts'
 import { META } from './keys.ts'
 import type { Kv } from './kv.ts'
@@ -60,6 +61,7 @@ export class LedgerStore {
   readonly scrubbing: Scrubbing
   /** Undefined if the large indexes are not in files of their own. */
   readonly indexes: LiveIndex | undefined
+  readonly imports: Imports
   /** Is told of each read that meets corruption. */
   onCorruptRead: (read: CorruptRead) => void = () => {}
   readonly #kv: Kv
@@ -77,6 +79,7 @@ export class LedgerStore {
     this.promises = new Promises(kv, this.log, this.chain)
     this.certificates = new Certificates(kv, this.chain)
     this.pending = new PendingStore(kv)
+    this.imports = new Imports(kv, this.chain)
     this.pruning = new Pruning(kv, this.chain)
     this.scrubbing = new Scrubbing(checked, this.chain)
   }

@@ -54,6 +54,11 @@ export class TreeStore {
     this.#edge = edge
   }
 
+  /** A copy of the right edge, on which further leaves can be tried. */
+  get frontier(): Frontier {
+    return this.#frontier.clone()
+  }
+
   get size(): number {
     return this.#frontier.size
   }

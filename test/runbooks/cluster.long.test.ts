@@ -284,6 +284,8 @@ describe('the runbook of each alert about a cluster', function () {
       // test/completeness/operating.long.test.ts follows their runbooks.
       'epoch-late',
       'epoch-differs',
+      // test/recovery/from-archive.long.test.ts follows its runbook.
+      'history-invalid',
     ]
     const missing = [...rules, ...Object.keys(BUILT_IN)].filter(
       (name) => !rehearsed.has(name) && !elsewhere.includes(name),

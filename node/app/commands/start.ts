@@ -34,6 +34,7 @@ interface Options extends GlobalOptions {
   readonly observer?: string[]
   readonly token?: readonly string[]
   readonly genesisId?: string
+  readonly fromArchive?: string
   readonly rpcHost?: string
   readonly rpcPort?: number
   readonly rpcTokens?: string
@@ -62,6 +63,11 @@ to its upstream node. Name several validators or observers, so that it can fail
 over. It needs a token with unrestricted read access for each of them, and on
 the first run the genesis id, which an admin can give you. Later runs need only
 --dir; --observer then replaces the stored nodes and tokens.
+
+With --from-archive, a new node or observer copies the old blocks from an
+archive, and checks them against the ledger's certificates. It verifies their
+signatures later, in the background; "qat status" shows the progress. The node
+needs the archive only for that copy, and ignores the option afterwards.
 
 The settings are in DIR/qat.yaml: see "qat node config explain". Options and
 their environment variables take precedence. On SIGHUP or "qat node reload", the
@@ -102,6 +108,10 @@ export function addStartCommand(program: Command): void {
       tokensOption('token for each --observer node, in the same order; repeatable or comma-separated'),
     )
     .option('--genesis-id <hash>', 'genesis id of the ledger, for the first run of an observer')
+    .option(
+      '--from-archive <address>',
+      "import old blocks into a new node from any node's archive: a directory, s3://bucket/prefix or an Azure container",
+    )
     .option('--rpc-host <address>', 'address to listen on for JSON-RPC')
     .option('--rpc-port <port>', 'JSON-RPC port', wholeNumber(0, 65_535))
     .option(
@@ -169,6 +179,7 @@ async function run(options: Options): Promise<void> {
     given: { ...given, ...(trial?.qkd && { qkd: { ...given.qkd, ...trial.qkd } }) },
     ...(verifier && { verifier }),
     ...(sources && { sources }),
+    ...(options.fromArchive && { fromArchive: options.fromArchive }),
     ...(rpcTokens !== undefined && { tokens: rpcTokens }),
     rpc: {
       ...tlsOf(options),

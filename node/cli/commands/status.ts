@@ -4,7 +4,7 @@ import { array, count, type Json, object, text } from '../../../src/json.ts'
 import { INDEX_MAX, VALIDATORS_MAX } from '../../../src/limits.ts'
 import { readReply, shortText } from '../../client/replies.ts'
 import { ask } from '../../client/rpc.ts'
-import { counted, factSheet, table } from '../../platform/text.ts'
+import { counted, factSheet, printable, table } from '../../platform/text.ts'
 import { EXIT } from '../exit.ts'
 import { saidRelease } from '../member/present.ts'
 import { offeredJson, offeredPolicy, offeredText } from '../offered-policy.ts'
@@ -101,6 +101,7 @@ function clusterText(reply: Json): string {
     ],
     ['Serves', servesOf(reply)?.join(', ')],
     ['Store', storeText(cluster.store)],
+    ['Import', importText(cluster.archiveStart)],
     ['Protocol', cluster.rules === undefined ? undefined : `version ${count(cluster.rules, '"rules"')}`],
     ['Epochs', epochsText(cluster.epochs)],
     ['Changes', count(cluster.sequence, '"sequence"')],
@@ -147,6 +148,16 @@ function storeText(value: Json | undefined): string | undefined {
       : `scrubbed at ${shortText(scrubbed, '"scrubbed"')}`
   const scrub = typeof progress === 'number' ? `scrubbing, ${Math.floor(100 * progress)} % done` : last
   return [...(found.length > 0 ? found : ['no corruption found']), scrub].join('; ')
+}
+
+function importText(value: Json | undefined): string | undefined {
+  if (value === undefined) return undefined
+  const { phase, problem, ...at } = object(value, '"archiveStart"')
+  const [height, target] = [count(at.height, '"height"'), count(at.target, '"target"')]
+  if (phase === 'invalid') return `block ${height} is invalid`
+  const progress = `${height} of ${counted(target, 'block')}`
+  const done = phase === 'importing' ? `imported ${progress}` : `verified the signatures of ${progress}`
+  return typeof problem === 'string' ? `${done}; the import ended early: ${printable(problem)}` : done
 }
 
 /** Says which certificates of the node end soon. */

@@ -9,6 +9,7 @@ import {
   diskReading,
   endingReading,
   epochReadings,
+  historyReading,
   type Lasting,
   LastMinute,
   mirrorReadings,
@@ -71,7 +72,8 @@ export class OwnReadings {
     if (overdue) own.push(...epochReadings(name, overdue.value, measured.epochs_differing[0]!.value))
     const [waiting] = measured.webhook_waiting
     if (waiting) own.push(webhooksReading(name, waiting.value, measured.webhook_waiting_seconds[0]!.value))
-    const { endings, nodes, store } = reader.view().cluster
+    const { endings, nodes, store, archiveStart } = reader.view().cluster
+    if (archiveStart?.phase === 'invalid') own.push(historyReading(name, archiveStart.height))
     if (store) {
       const repaired = this.#repaired.growth(store.repairedBlocks + store.repairedRecords, clock.elapsed())
       own.push(storeReading(name, store.corruptBlocks, repaired, store.corruptStores))

@@ -146,6 +146,11 @@ export function epochReadings(node: string, seconds: number, differing: number):
   ]
 }
 
+export function historyReading(node: string, invalidHeight: number): Reading {
+  const text = `${node} has found that block ${invalidHeight} is invalid although it is certified, and takes no further part.`
+  return { rule: 'history-invalid', subject: node, value: 1, lastedMs: 0, text }
+}
+
 export function refusedReading(node: string, count: number): Reading {
   const text = `${node} refused ${count} entries within a minute: their signature or key is not valid.`
   return { rule: 'refused-signatures', subject: node, value: count, text }

@@ -98,6 +98,13 @@ export const BUILT_IN = builtIn({
     severity: 'critical',
     judge: 'node',
   },
+  'history-invalid': {
+    watches: 'certified blocks from an archive that break a rule of the ledger or have an invalid signature',
+    threshold: 1,
+    unit: 'blocks',
+    severity: 'critical',
+    judge: 'node',
+  },
   'certificate-ends': {
     watches: "warnings 60, 30 and 7 days before a node's certificate expires, and after it has expired",
     threshold: 60,

@@ -1,0 +1,25 @@
+/** Finds the segments from which a node can start. */
+import { openBlobStore } from '../../../blob/open.ts'
+import { OperationError } from '../../../platform/operation-error.ts'
+import { chainOf, listSegments } from '../../../store/archive/segment-name.ts'
+import { SegmentReader } from '../../../store/archive/segment-reader.ts'
+import type { LedgerStore } from '../../../store/ledger-store.ts'
+import type { OpenArchive } from './archive-import.ts'
+
+/** Throws QatError if the archive cannot be read, lacks the beginning of the ledger, or is of another one. */
+export async function openArchive(
+  address: string,
+  { genesis, tip }: Pick<LedgerStore, 'genesis' | 'tip'>,
+): Promise<OpenArchive> {
+  const bucket = await openBlobStore(address)
+  const all = await listSegments(bucket)
+  const [first] = chainOf(all)
+  if (!first)
+    throw new OperationError('file', `${bucket.name} has no segment with the first block of a ledger.`)
+  const { head } = await SegmentReader.open(bucket, first)
+  if (head.genesis !== genesis.block.id) {
+    const message = `${bucket.name} is the archive of another ledger, with genesis ${head.genesis}.`
+    throw new OperationError('file', message)
+  }
+  return { address, bucket, names: chainOf(all, tip.height + 1) }
+}
