@@ -305,6 +305,14 @@ export const SUITES: readonly Suite[] = [
     maySkip: MAY_NOT_MOUNT,
   },
   {
+    name: 'archive',
+    tests: long('archive'),
+    paths: ['node/{blob,store}/**', 'node/ledger/{archive,scrub}/**', 'node/{app,folder}/*archive*'],
+    programs: ['azurite', 'seaweedfs'],
+    seconds: 150,
+    maySkip: MAY_NOT_MOUNT,
+  },
+  {
     name: 'reports',
     tests: long('reports'),
     paths: ['node/features/reports/**', 'node/history/**', 'node/web/{report,proof-page}/**'],

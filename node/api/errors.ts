@@ -90,6 +90,7 @@ const BY_CODE: Readonly<Record<string, RpcErrorName>> = {
   'bad-change': 'refused',
   'stale-change': 'refused',
   'not-caught-up': 'unavailable',
+  'archive-unavailable': 'unavailable',
   overloaded: 'unavailable',
   unavailable: 'unavailable',
   'not-final': 'not-final',
@@ -140,4 +141,5 @@ export const TEMPORARY_CODES: ReadonlySet<string> = new Set([
   'rate-limited',
   'unavailable',
   'not-caught-up',
+  'archive-unavailable',
 ])

@@ -1286,6 +1286,23 @@ export type NodeStatus = {
   readonly note?: string
 }
 
+export type ArchiveStatus = {
+  /** Blocks in the archive, from genesis on */
+  readonly blocks: number
+  readonly segments: number
+  readonly bytes: number
+  /** Missing or corrupt, and not restored yet */
+  readonly lostSegments: number
+  readonly restoredSegments: number
+  /** To be uploaded again, after pruning or a repair */
+  readonly staleSegments: number
+  /** Replaced segments that the bucket refuses to delete. They may have pruned content */
+  readonly undeletedSegments: number
+  /** Why the archive is failing, or refuses a deletion */
+  readonly problem?: string
+  readonly failingMs?: number
+}
+
 export type ClusterStatus = {
   readonly ledger: string
   readonly leader?: string
@@ -1331,6 +1348,8 @@ export type ClusterStatus = {
     readonly progress?: number
     /** RFC 3339, UTC */
     readonly scrubbed?: string
+    /** Absent if the node has no archive */
+    readonly archive?: ArchiveStatus
   }
   /** Final epoch leaves, and the time before which they cover all blocks; absent under protocol version 1 */
   readonly epochs?: {

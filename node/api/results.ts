@@ -145,6 +145,28 @@ export const NodeStatus = Type.Object({
   note: Optional(Note),
 })
 
+export type ArchiveStatus = Static<typeof ArchiveStatus>
+export const ArchiveStatus = Type.Object(
+  {
+    blocks: Type.Integer({ minimum: 0, description: 'Blocks in the archive, from genesis on' }),
+    segments: Index,
+    bytes: Index,
+    lostSegments: Type.Integer({ minimum: 0, description: 'Missing or corrupt, and not restored yet' }),
+    restoredSegments: Index,
+    staleSegments: Type.Integer({
+      minimum: 0,
+      description: 'To be uploaded again, after pruning or a repair',
+    }),
+    undeletedSegments: Type.Integer({
+      minimum: 0,
+      description: 'Replaced segments that the bucket refuses to delete. They may have pruned content',
+    }),
+    problem: Optional(Type.String({ description: 'Why the archive is failing, or refuses a deletion' })),
+    failingMs: Optional(Type.Number({ minimum: 0 })),
+  },
+  { description: 'Absent if the node has no archive' },
+)
+
 export type ClusterStatus = Result<typeof ClusterStatus>
 export const ClusterStatus = Type.Object({
   ledger: Type.String(),
@@ -207,6 +229,7 @@ export const ClusterStatus = Type.Object({
           Type.Number({ minimum: 0, maximum: 1, description: 'Of the scrub that is running' }),
         ),
         scrubbed: Optional(Time),
+        archive: Optional(ArchiveStatus),
       },
       { description: 'What the scrubber of this node has found and repaired since the node started' },
     ),

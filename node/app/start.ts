@@ -15,6 +15,7 @@ import { useNativeCode } from '../crypto/native.ts'
 import { opensslSuite } from '../crypto/openssl.ts'
 import { verifyQueue } from '../crypto/verify-queue.ts'
 import { FEATURES } from '../features/list.ts'
+import { archiveSetting } from '../folder/archive-setting.ts'
 import { type NodeSettings, SCRUB_HOURS } from '../folder/config-file.ts'
 import { keepEvidence, keepReason, readEvidenceFolder } from '../folder/evidence-folder.ts'
 import { recordFingerprints, refuseCorruptFiles } from '../folder/fingerprints.ts'
@@ -56,7 +57,7 @@ import { openTokenFile } from '../rpc/token-file.ts'
 import { tokenMethods } from '../rpc/token-methods.ts'
 import { checkedKv } from '../store/checked-kv.ts'
 import { LedgerStore } from '../store/ledger-store.ts'
-import { openStoreFolder } from '../store/open-store.ts'
+import { openArchive, openNodeStore } from './open-archive.ts'
 import { openFeatures } from './open-features.ts'
 import { keysMethod, ownKeys } from './own-keys.ts'
 import { noticeChanges, openReload, reloadMethod } from './reload.ts'
@@ -209,8 +210,10 @@ async function startOnce(
     )
   }
   try {
+    const archive = archiveSetting(dir, config)
     // `upgradeFolder` has opened the store, if there is one.
-    const kv = await openStoreFolder(join(dir, FILES.store), { wasOpen: true, onRepaired: repairedFiles.add })
+    const opening = { wasOpen: true, onRepaired: repairedFiles.add, archive: archive?.address }
+    const kv = await openNodeStore(join(dir, FILES.store), opening, logger)
     closers.push(() => kv.close())
     const store = await LedgerStore.open(kv, genesis)
     const { statements, values } = await store.completeIndexes()
@@ -285,15 +288,13 @@ async function startOnce(
           },
         })
     const otherNodes = () => sources ?? peerSources(network, store)
+    const upkeep = { store, sources: otherNodes, clock: systemClock, logger, meters }
+    const keeper = await openArchive(archive, upkeep)
     const scrubber = new Scrubber({
-      store,
+      ...upkeep,
       repairedFiles,
       featureStores: kernel.stores,
-      sources: otherNodes,
       periodMs: (config.scrubHours ?? SCRUB_HOURS) * 3_600_000,
-      clock: systemClock,
-      logger,
-      meters,
       onFatal: (error) => void onFatal(error),
     })
     const suites = verifyQueue(suite)
@@ -323,7 +324,7 @@ async function startOnce(
       witnesses: kernel.witnesses,
       steps: kernel.steps,
       endings: () => kernel.endings(),
-      scrubbed: () => scrubber.status,
+      scrubbed: () => ({ ...scrubber.status, ...(keeper && { archive: keeper.status }) }),
       archiveStart: () => archiveStart.status,
       hints: peers,
       onOut: (why) => void stop().then(() => onOut(why)),
@@ -347,7 +348,9 @@ async function startOnce(
     archiveStart.start((why, work) => node.hold(why, work))
     await node.start()
     closers.push(() => scrubber.stop())
+    closers.push(async () => keeper?.stop())
     scrubber.start()
+    keeper?.start()
     outbox.start()
     const stopWork = new AbortController()
     closers.push(async () => stopWork.abort())

@@ -68,6 +68,25 @@ export async function openAzure(url: string): Promise<Driver> {
     async remove(path, abortSignal) {
       await client.getBlobClient(path).deleteIfExists({ abortSignal })
     },
+
+    async purge(path, abortSignal) {
+      const blob = client.getBlobClient(path)
+      const kept = async () => {
+        const listing = client.listBlobsFlat({
+          prefix: path,
+          includeVersions: true,
+          includeDeleted: true,
+          abortSignal,
+        })
+        return (await Array.fromAsync(listing)).filter(({ name }) => name === path)
+      }
+      await blob.deleteIfExists({ deleteSnapshots: 'include', abortSignal })
+      for (const { versionId, deleted } of await kept()) {
+        if (versionId !== undefined && !deleted)
+          await blob.withVersion(versionId).deleteIfExists({ abortSignal })
+      }
+      if ((await kept()).length > 0) throw new Error('soft delete keeps it until its retention period ends')
+    },
   }
 }
 

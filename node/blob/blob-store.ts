@@ -118,6 +118,19 @@ export class BlobStore {
     return this.#call(path, 'removed', (signal) => this.#driver.remove(path, signal))
   }
 
+  /** Removes a file for good, with the versions that a bucket keeps. Throws if the content stays, as under Object Lock. */
+  async purge(path: string): Promise<void> {
+    await this.#call(path, 'removed', async (signal) => {
+      await (this.#driver.purge ?? this.#driver.remove).call(this.#driver, path, signal)
+      await this.#driver.flush?.()
+    })
+    if (!(await this.readRange(path, 0, 1))) return
+    throw new OperationError(
+      'file',
+      `${this.name} has confirmed the removal of ${path}, but still serves it.`,
+    )
+  }
+
   /** Removes a directory with all that is below it, if it exists. */
   async removeDirectory(directory: string): Promise<void> {
     const remove = this.#driver.removeDirectory?.bind(this.#driver)

@@ -18,6 +18,7 @@ const CONFIG_BYTES_MAX = 1_048_576
 export const LOG_LEVELS = ['trace', 'debug', 'info', 'warn', 'error', 'silent'] as const
 export const VERIFIERS = ['wasm', 'openssl'] as const
 export const SCRUB_HOURS = 24
+export const ARCHIVE_KEEP_MIB = 256
 
 const { Optional } = Type
 const strict = { additionalProperties: false }
@@ -105,6 +106,28 @@ export const NodeSettings = Type.Object(
         default: SCRUB_HOURS,
         description: 'The longest time between two scrubs of the store. A small store is scrubbed more often',
       }),
+    ),
+    archive: Optional(
+      Type.Object(
+        {
+          to: text(
+            'A bucket as s3://BUCKET/PREFIX, the URL of an Azure container, or a directory relative to the data directory',
+            2_048,
+          ),
+          keepMiB: Optional(
+            Type.Integer({
+              minimum: 1,
+              maximum: 2 ** 30,
+              default: ARCHIVE_KEEP_MIB,
+              description: 'How much of the newest archived blocks also stays on the local disk',
+            }),
+          ),
+        },
+        {
+          ...strict,
+          description: 'Where the node moves final blocks. Without it, all stay on the local disk',
+        },
+      ),
     ),
     verifier: Optional(
       Type.Enum([...VERIFIERS], {

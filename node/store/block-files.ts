@@ -7,7 +7,7 @@
  */
 import { randomBytes } from 'node:crypto'
 import { closeSync, openSync, readSync } from 'node:fs'
-import { open, readdir, readFile, rm } from 'node:fs/promises'
+import { open, readdir, readFile, rm, rmdir } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { utf8 } from '../../src/bytes.ts'
 import { makeFolder, syncFolder, writeDurably } from '../platform/durable-file.ts'
@@ -106,7 +106,11 @@ export class BlockFiles {
   async remove(names: readonly string[]): Promise<void> {
     const paths = names.map((name) => join(this.#folder, name))
     for (const path of paths) await rm(path, { force: true })
-    for (const shard of new Set(paths.map(dirname))) await ifThere(syncFolder(shard))
+    for (const shard of new Set(paths.map(dirname))) {
+      await ifThere(syncFolder(shard))
+      // An empty directory keeps its size on most file systems. This fails for one that still has files.
+      if (shard !== join(this.#folder, `${this.#shard}`)) await rmdir(shard).catch(() => {})
+    }
     await rm(join(this.#folder, LEAVING), { force: true })
   }
 

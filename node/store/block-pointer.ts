@@ -7,7 +7,7 @@
  */
 import { crc32 } from 'node:zlib'
 import { concat, equalBytes, fromUtf8, utf8 } from '../../src/bytes.ts'
-import { decodeLeaves } from '../../src/ledger/hole.ts'
+import { decodeLeaves, leafEnds } from '../../src/ledger/hole.ts'
 import { BLOCK_ENTRIES_MAX, HASH_BYTES } from '../../src/limits.ts'
 import { leafHash } from '../../src/merkle/hash.ts'
 
@@ -15,7 +15,6 @@ import { leafHash } from '../../src/merkle/hash.ts'
 const MARK = utf8('\0\0this block has a file of its own')
 const NAME_AT = MARK.length + HASH_BYTES + 1
 const ROW_BYTES = 8
-const LENGTH_BYTES = 2
 
 export interface BlockPointer {
   readonly file: string
@@ -36,23 +35,12 @@ export function pointerTo(file: string, block: Uint8Array): BlockPointer {
   const { leaves } = decodeLeaves(block, BLOCK_ENTRIES_MAX + 1)
   const rows = Buffer.alloc(leaves.length * ROW_BYTES)
   let start = 0
-  for (const [place, end] of pieceEnds(block, leaves).entries()) {
+  for (const [place, end] of leafEnds(block, leaves).entries()) {
     rows.writeUInt32BE(end, place * ROW_BYTES)
     rows.writeUInt32BE(crc32(block.subarray(start, end)), place * ROW_BYTES + 4)
     start = end
   }
   return { file, blockHash: leafHash(leaves.at(-1)!), rows }
-}
-
-/** Where each leaf or hole of a block ends. `leaves` must be views of `block`. */
-export function pieceEnds(
-  block: Uint8Array,
-  leaves = decodeLeaves(block, BLOCK_ENTRIES_MAX + 1).leaves,
-): number[] {
-  return leaves.map((_, place) => {
-    const next = leaves[place + 1]
-    return next ? next.byteOffset - block.byteOffset - LENGTH_BYTES : block.length
-  })
 }
 
 export function encodePointer({ file, blockHash, rows }: BlockPointer): Uint8Array {

@@ -2,11 +2,13 @@
 import type { SignatureSuite } from '../../src/crypto/suite.ts'
 import type { Genesis } from '../../src/ledger/genesis.ts'
 import type { SyncAnswer } from '../../src/light/sync.ts'
+import type { ArchiveSetting } from './archiver.ts'
 import type { OnProgress } from './backup.ts'
 import type { Inspector } from './block-inspector.ts'
 import { Findings } from './finding.ts'
 import { checkStore, type StoreReport } from './fsck.ts'
-import type { Kv } from './kv.ts'
+import type { StoreKv } from './indexed-kv.ts'
+import type { LedgerStore } from './ledger-store.ts'
 import { hasStore } from './level-files.ts'
 import { corruptParity, PARITY_FOLDER } from './leveldb/parity.ts'
 import { openStoreFolder } from './open-store.ts'
@@ -21,6 +23,7 @@ export interface FolderTask {
   /** Name of the node that owns the store. */
   readonly name: string
   readonly suite: SignatureSuite
+  readonly archive?: ArchiveSetting | undefined
   /** Checks the blocks; by default this thread does. */
   readonly inspector?: Inspector | undefined
   readonly onProgress: (phase: 'checking' | 'rebuilding', done: number, total: number) => void
@@ -52,6 +55,7 @@ export async function checkFolder(task: FolderTask, repair?: RepairOptions): Pro
   }
   const raw = await openStoreFolder(folder, {
     create: false,
+    archive: task.archive?.address,
     onProblems(problems) {
       for (const { kind, file, what } of problems) findings.add(kind, file, what)
     },
@@ -67,7 +71,7 @@ export async function checkFolder(task: FolderTask, repair?: RepairOptions): Pro
 
 async function checkAndRepair(
   task: FolderTask,
-  raw: Kv,
+  raw: StoreKv,
   findings: Findings,
   repair: RepairOptions | undefined,
 ): Promise<FolderReport> {
@@ -79,7 +83,7 @@ async function checkAndRepair(
   const store = await checkStore({ ...task, raw, findings, onProgress: progress('checking') })
   const hopeless = findings.count('fork') + findings.count('genesis') > 0
   if (!repair || hopeless || !(findings.damage || findings.forgetful)) return { findings, store }
-  const { result, kept } = await replaceStore(folder, genesis, async (fresh) => {
+  const build = async (fresh: LedgerStore) => {
     const report = await repairStore({
       ...{ raw, store: fresh, genesis, suite },
       badBlocks: store.badBlocks,
@@ -91,6 +95,8 @@ async function checkAndRepair(
     // LevelDB knows its directory by name. If it merged tables after the exchange, it would delete files of the new store.
     await raw.close()
     return report
-  })
+  }
+  const archive = task.archive && { ...task.archive, end: raw.archive?.state.next ?? 0 }
+  const { result, kept } = await replaceStore(folder, genesis, build, archive)
   return { findings, store, repair: { ...result, kept } }
 }

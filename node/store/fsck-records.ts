@@ -219,7 +219,7 @@ function isEntry(bytes: Uint8Array, key: Uint8Array): boolean {
 
 /** Records under keys that no layout has. */
 async function checkUnknown({ raw, findings }: RecordsTask): Promise<void> {
-  const known = [...'ABCEFHIJLMOPSTVWXY']
+  const known = [...'ABCEFHIJLMOPSTVWXYZ']
   let from = new Uint8Array(0)
   for (const byte of [...known, undefined]) {
     const to = byte === undefined ? new Uint8Array(64).fill(255) : utf8(byte)

@@ -4,6 +4,7 @@
  * checksums (checked-kv.ts). A range shows index records only if it stays within one index.
  */
 import { equalBytes } from '../../src/bytes.ts'
+import type { Archive } from './archive.ts'
 import { openValue } from './checked-kv.ts'
 import type { Change } from './index/ports.ts'
 import { Amendments } from './index-amendments.ts'
@@ -17,7 +18,7 @@ import { BUFFER_BYTES, LiveIndex } from './live-index.ts'
 import { readApplied } from './records.ts'
 
 /** The Kv of a store below the checksums, with its index if that is in files. */
-export type StoreKv = Kv & { readonly index?: LiveIndex }
+export type StoreKv = Kv & { readonly index?: LiveIndex; readonly archive?: Archive }
 
 /** Does not close `below` if it fails. Throws StoreError. */
 export async function openIndexedKv(

@@ -20,6 +20,7 @@
  * | F | feature, a slash, and the name of its follower, UTF-8 | the follower's cursor u64, the index of the next leaf: kernel/followers.ts. `store/scrub` is the height that a long scrub has reached |
  * | O | SHA-256 of JSON [source, id] (32) | a CloudEvent of the node itself that is not in the log yet, JSON: kernel/outbox.ts |
  * | X | sequence u64 | changes to index records that the index files do not have yet: index-amendments.ts |
+ * | Z | a kind, and a height u64 or a path | the state and the segments of the archive: archive-catalog.ts. A block that is only there has no record under B |
  *
  * From layout 6 on, the large indexes (L, E, S, Y and J) are not in LevelDB, but in files of their own: indexed-kv.ts.
  */

@@ -16,6 +16,7 @@ import { utf8 } from '../../src/bytes.ts'
 import type { ChainState } from '../../src/ledger/chain.ts'
 import { type Genesis, readGenesis } from '../../src/ledger/genesis.ts'
 import { AppliedChain } from './applied-chain.ts'
+import type { Archive } from './archive.ts'
 import type { BlockFacts } from './block-facts.ts'
 import { Certificates } from './certificates.ts'
 import { checkedKv } from './checked-kv.ts'
@@ -62,13 +63,18 @@ export class LedgerStore {
   /** Undefined if the large indexes are not in files of their own. */
   readonly indexes: LiveIndex | undefined
   readonly imports: Imports
+  /** Undefined if the layout allows none. Its address is empty if none is set. */
+  readonly archive: Archive | undefined
+  /** `install` waits for this after each batch. */
+  onInstalled: () => Promise<void> = async () => {}
   /** Is told of each read that meets corruption. */
   onCorruptRead: (read: CorruptRead) => void = () => {}
   readonly #kv: Kv
   readonly #reserveBytes: number
 
-  private constructor(checked: Kv, genesis: Genesis, reserveBytes: number, indexes: LiveIndex | undefined) {
-    this.indexes = indexes
+  private constructor(checked: Kv, genesis: Genesis, reserveBytes: number, { index, archive }: StoreKv) {
+    this.indexes = index
+    this.archive = archive
     const kv = watchedKv(checked, (read) => this.onCorruptRead(read))
     this.#kv = kv
     this.#reserveBytes = reserveBytes
@@ -80,8 +86,8 @@ export class LedgerStore {
     this.certificates = new Certificates(kv, this.chain)
     this.pending = new PendingStore(kv)
     this.imports = new Imports(kv, this.chain)
-    this.pruning = new Pruning(kv, this.chain)
-    this.scrubbing = new Scrubbing(checked, this.chain)
+    this.pruning = new Pruning(kv, this.chain, archive)
+    this.scrubbing = new Scrubbing(checked, this.chain, archive)
   }
 
   /**
@@ -98,7 +104,7 @@ export class LedgerStore {
     const genesis = founding instanceof Uint8Array ? readGenesis(founding) : founding
     await records.checkLayout(raw)
     const kv = checkedKv(raw)
-    const store = new LedgerStore(kv, genesis, reserveBytes, raw.index)
+    const store = new LedgerStore(kv, genesis, reserveBytes, raw)
     const version = await kv.get(META.version)
     if (version !== undefined) {
       records.checkVersion(version, genesis.block.id)
@@ -130,7 +136,8 @@ export class LedgerStore {
   async completeIndexes(): Promise<{ statements: number; values: number }> {
     // Index files are derived by this release, and reading them may have to wait for a rebuild.
     const statements = this.indexes ? 0 : await this.leaves.addStatements()
-    return { statements, values: await this.values.addMissing() }
+    // No earlier release has written to a store with archived blocks, and a start must not wait for the archive.
+    return { statements, values: this.archive?.state.next ? 0 : await this.values.addMissing() }
   }
 
   /** Whether the node should stop writing before the disk is full. */
@@ -143,6 +150,7 @@ export class LedgerStore {
    */
   async install(blocks: readonly AppliedBlock[]): Promise<void> {
     if (blocks.length > 0) await this.chain.apply(blocks, logWrites(blocks.map(({ block }) => block)))
+    await this.onInstalled()
   }
 
   close(): Promise<void> {

@@ -1,6 +1,8 @@
 /** Opens the directory of a ledger's store: LevelDB, and the files of large blocks and of the index if its layout has them. */
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
+import type { ArchiveOptions } from './archive.ts'
+import { ArchivedKv } from './archived-kv.ts'
 import { BlockFiles } from './block-files.ts'
 import { FiledKv } from './filed-kv.ts'
 import { inspectIndex } from './fsck-index.ts'
@@ -19,7 +21,7 @@ import { layoutOf } from './records.ts'
 import { siftValue } from './sift.ts'
 import { asUpgraded } from './upgrade.ts'
 
-export interface StoreFolderOptions extends LevelOptions {
+export interface StoreFolderOptions extends LevelOptions, ArchiveOptions {
   /** The size of the index records after which they are written to a file. */
   readonly indexBufferBytes?: number
 }
@@ -46,7 +48,13 @@ export async function openStoreFolder(folder: string, options: StoreFolderOption
     // A corrupt store may have lost the pointer to a file, and a later layout may point to it in another way.
     const isKnown = layout === STORE_VERSION || layout === STORE_VERSION_WITHOUT_INDEX_FILES
     if (isKnown && !options.onProblems) await kv.removeOrphans()
-    return await withIndexFiles(kv, folder, layout, options)
+    // Earlier releases must not open a store that lacks blocks, so only the present layout has an archive.
+    if (layout !== undefined && layout !== STORE_VERSION) return kv
+    const archived = new ArchivedKv(kv, options)
+    const { archive } = archived
+    // Without its records, fsck reports the archived blocks as missing.
+    await archive.reload().catch((error: unknown) => (options.onProblems ? undefined : Promise.reject(error)))
+    return Object.assign(await withIndexFiles(archived, folder, layout, options), { archive })
   } catch (error) {
     await level.close()
     throw error
@@ -60,7 +68,6 @@ async function withIndexFiles(
   layout: number | undefined,
   { onProblems, indexBufferBytes }: StoreFolderOptions,
 ): Promise<StoreKv> {
-  if (layout !== undefined && layout !== STORE_VERSION) return kv
   const directory = join(folder, INDEX_FOLDER)
   if (!onProblems) {
     const isNew = async () => !(await kv.findFirst([META.version, META.applied]))

@@ -10,6 +10,7 @@ import { encodeLeaves, type Hole } from '../../src/ledger/hole.ts'
 import { SUBMITTED } from '../../src/ledger/payload-types.ts'
 import { INDEX_MAX } from '../../src/limits.ts'
 import type { AppliedChain } from './applied-chain.ts'
+import type { Archive } from './archive.ts'
 import { attributeWrites } from './derived.ts'
 import {
   blockKey,
@@ -46,14 +47,17 @@ type Chain = Pick<AppliedChain, 'blockBytes' | 'prunedWrite' | 'rewriting' | 're
 export class Pruning {
   readonly #kv: Kv
   readonly #chain: Chain
+  readonly #archive: Pick<Archive, 'roomFor'> | undefined
 
-  constructor(kv: Kv, chain: Chain) {
+  constructor(kv: Kv, chain: Chain, archive?: Pick<Archive, 'roomFor'>) {
+    this.#archive = archive
     this.#kv = kv
     this.#chain = chain
   }
 
   /** Prunes an applied block, in one atomic batch that is on disk when the promise resolves. */
-  prune(task: PruneTask): Promise<Pruned> {
+  async prune(task: PruneTask): Promise<Pruned> {
+    await this.#archive?.roomFor(task.height)
     return this.#chain.rewriting(() => this.#prune(task))
   }
 

@@ -5,7 +5,7 @@
 import type { Write } from '../../consensus/driver.ts'
 import type { Certified, HardState, Block as RaftBlock } from '../../consensus/types.ts'
 import { toHex } from '../../src/bytes.ts'
-import { invariant } from '../../src/errors.ts'
+import { errorCode, invariant } from '../../src/errors.ts'
 import { type Block, decodeBlock } from '../../src/ledger/block.ts'
 import type { AppliedChain } from './applied-chain.ts'
 import { blockKey, META } from './keys.ts'
@@ -67,7 +67,8 @@ export class RaftLog {
   }
 
   /**
-   * The blocks from `height` to the end of the log. Throws StoreError `store-damaged` if one is missing.
+   * The blocks from `height` to the end of the log. They begin later if an applied block before the last one is archived or
+   * lost. Throws StoreError `store-damaged` if another one is missing.
    * @param bytesMax leaves out older applied blocks once the newer ones have more bytes; never the last applied one
    */
   async blocksFrom(height: number, bytesMax = Number.POSITIVE_INFINITY): Promise<Block[]> {
@@ -76,15 +77,20 @@ export class RaftLog {
     const range = { from: blockKey(height), to: blockKey(end + 1), reverse: true }
     let next = end
     let bytes = 0
-    for await (const [, body] of this.#kv.range(range)) {
-      const block = decodeBlock(body, true)
-      if (block.seal.height !== next) break
-      blocks.unshift(block)
-      bytes += body.length
-      if (bytes > bytesMax && next <= this.#chain.tip.height) return blocks
-      next--
+    const isOptional = () => next < this.#chain.tip.height
+    try {
+      for await (const [, body] of this.#kv.range(range)) {
+        const block = decodeBlock(body, true)
+        if (block.seal.height !== next) break
+        blocks.unshift(block)
+        bytes += body.length
+        if (bytes > bytesMax && next <= this.#chain.tip.height) return blocks
+        next--
+      }
+    } catch (error) {
+      if (errorCode(error) !== 'store-damaged' || !isOptional()) throw error
     }
-    if (next >= height) throw damaged('A block of the log is missing.', { height: next })
+    if (next >= height && !isOptional()) throw damaged('A block of the log is missing.', { height: next })
     return blocks
   }
 }

@@ -4,6 +4,7 @@ import { mkdir, realpath, rename, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import type { Genesis } from '../../src/ledger/genesis.ts'
 import { isMounted, syncFolder } from '../platform/durable-file.ts'
+import { type ArchiveSetting, archiveWhileInstalling } from './archiver.ts'
 import { LedgerStore } from './ledger-store.ts'
 import { hasStore, storeFiles } from './level-files.ts'
 import { openStoreFolder } from './open-store.ts'
@@ -12,11 +13,13 @@ import { openStoreFolder } from './open-store.ts'
  * Lets `build` fill a new store beside `folder`, then renames the old store and puts the new one in its place. If
  * `build` fails, nothing changes. A `folder` that is a mount point cannot be renamed, so both stores are inside of it
  * then. Returns the path of the old store as `kept`.
+ * @param archive takes the blocks below the height `end` while they are installed
  */
 export async function replaceStore<T>(
   folder: string,
   genesis: Genesis,
   build: (store: LedgerStore) => Promise<T>,
+  archive?: ArchiveSetting & { readonly end: number },
 ): Promise<{ result: T; kept: string | undefined }> {
   const place = await realpath(folder).catch(() => folder) // renames the target of a symbolic link
   const inside = await isMounted(place)
@@ -25,9 +28,11 @@ export async function replaceStore<T>(
   const draft = beside('new')
   let result: T
   try {
-    const kv = await openStoreFolder(draft)
+    const kv = await openStoreFolder(draft, { archive: archive?.address })
     try {
-      result = await build(await LedgerStore.open(kv, genesis, { fresh: true }))
+      const store = await LedgerStore.open(kv, genesis, { fresh: true })
+      if (archive) archiveWhileInstalling(store, archive, archive.end)
+      result = await build(store)
     } finally {
       await kv.close()
     }

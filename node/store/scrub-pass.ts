@@ -9,6 +9,7 @@ import { HASH_BYTES } from '../../src/limits.ts'
 import { TILE_WIDTH } from '../../src/merkle/tiles.ts'
 import type { Paced } from '../platform/paced.ts'
 import type { AppliedChain } from './applied-chain.ts'
+import type { Archive } from './archive.ts'
 import { type BlockFacts, decodeFacts } from './block-facts.ts'
 import { derivedWrites, factsOf } from './derived.ts'
 import { blockKey, factsKey } from './keys.ts'
@@ -33,10 +34,17 @@ export class ScrubPass {
   readonly #kv: Kv
   readonly #chain: Pick<AppliedChain, 'rewriting' | 'tree'>
   readonly #paced: Paced
+  readonly #archive: Pick<Archive, 'isRemote'> | undefined
   /** The tree of the blocks so far. It is never written. */
   readonly #tree: TreeStore
 
-  constructor(kv: Kv, chain: Pick<AppliedChain, 'rewriting' | 'tree'>, paced: Paced) {
+  constructor(
+    kv: Kv,
+    chain: Pick<AppliedChain, 'rewriting' | 'tree'>,
+    paced: Paced,
+    archive?: Pick<Archive, 'isRemote'>,
+  ) {
+    this.#archive = archive
     this.#kv = kv
     this.#chain = chain
     this.#paced = paced
@@ -48,6 +56,8 @@ export class ScrubPass {
    * block nor a peer can repair.
    */
   async check(height: number): Promise<Scrubbed> {
+    // Each pass would download the whole archive, which is checked at its own pace (archive-upkeep.ts).
+    if (await this.#paced(() => this.#archive?.isRemote(height))) return { isIntact: true, rebuilt: 0 }
     const stored = await unlessCorrupt(this.#kv.get(factsKey(height)))
     const known = stored && decodeFacts(height, stored)
     const block = await this.#read(height)

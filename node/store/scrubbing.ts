@@ -1,28 +1,30 @@
 /** What the scrubber of a running node needs of its store: checks, the repair of a block, and its cursor. */
 import { fromU64, u64 } from '../../src/bytes.ts'
-import type { Block } from '../../src/ledger/block.ts'
 import type { Paced } from '../platform/paced.ts'
 import type { AppliedChain } from './applied-chain.ts'
-import { pieceSizes, pointerTo } from './block-pointer.ts'
-import { blockKey, cursorKey, eventHashKey } from './keys.ts'
+import type { Archive } from './archive.ts'
+import { blockKey, cursorKey } from './keys.ts'
 import type { Kv } from './kv.ts'
 import { decodePaced, unlessCorrupt } from './paced-reads.ts'
 import { ScrubPass } from './scrub-pass.ts'
+import { TombstoneCheck } from './tombstone-check.ts'
 
 const CURSOR = cursorKey('store', 'scrub')
 
 export class Scrubbing {
   readonly #kv: Kv
   readonly #chain: AppliedChain
+  readonly #archive: Archive | undefined
 
   /** @param kv must not report corruption to the scrubber, which would then hear of its own reads */
-  constructor(kv: Kv, chain: AppliedChain) {
+  constructor(kv: Kv, chain: AppliedChain, archive?: Archive) {
+    this.#archive = archive
     this.#kv = kv
     this.#chain = chain
   }
 
   pass(paced: Paced): ScrubPass {
-    return new ScrubPass(this.#kv, this.#chain, paced)
+    return new ScrubPass(this.#kv, this.#chain, paced, this.#archive)
   }
 
   /** Verifies LevelDB's files. Throws StoreError `store-damaged`. */
@@ -31,23 +33,31 @@ export class Scrubbing {
     while (steps && !(await paced(() => steps.next())).done) {}
   }
 
-  /** Whether a block was applied at `height`, and is corrupt or missing now. */
+  /** Whether a block was applied at `height`, and its local copy is corrupt or missing now. */
   async isLost(height: number, paced: Paced): Promise<boolean> {
     const facts = await this.#chain.facts(height)
-    if (!facts) return false
+    if (!facts || (await this.#archive?.isRemote(height))) return false
     const bytes = await unlessCorrupt(this.#kv.get(blockKey(height)))
     return !bytes || (await decodePaced(bytes, paced))?.id !== facts.hash
   }
 
+  /** The archive's copy of a block that should also be local. Undefined if there is none, or it cannot be read now. */
+  async archivedCopy(height: number): Promise<Uint8Array | undefined> {
+    const archive = this.#archive
+    if (!archive || height >= archive.state.next || (await archive.isRemote(height))) return undefined
+    return archive.block(height).catch(() => undefined)
+  }
+
   /**
    * Replaces a corrupt or missing block by `bytes` from an untrusted source. Returns false, and changes nothing, unless they
-   * are the block that was applied at `height`, with the same entries pruned.
+   * are the block that was applied at `height`, with the same entries pruned, each by a retention policy that allows it.
    */
-  async restore(height: number, bytes: Uint8Array, paced: Paced): Promise<boolean> {
+  async restore(height: number, bytes: Uint8Array, paced: Paced, nowMs: number): Promise<boolean> {
     const [block, facts] = [await decodePaced(bytes, paced), await this.#chain.facts(height)]
     if (!block || block.id !== facts?.hash) return false
     return this.#chain.rewriting(async () => {
-      if (!(await this.#hasOwnHoles(block, facts.size))) return false
+      if (!(await new TombstoneCheck(this.#kv, this.#chain, this.#archive).accepts(block, nowMs)))
+        return false
       await this.#kv.write([{ key: blockKey(height), value: bytes }], true)
       this.#chain.rewritten(height)
       return true
@@ -62,22 +72,5 @@ export class Scrubbing {
 
   async setCursor(height: number): Promise<void> {
     await this.#kv.write([height === 0 ? { key: CURSOR } : { key: CURSOR, value: u64(height) }], false)
-  }
-
-  /**
-   * The hash of a block does not show which of its entries are pruned. A peer must neither withhold an entry nor bring a
-   * pruned one back, so each leaf must have the size that it had here.
-   */
-  async #hasOwnHoles(block: Block, size: number): Promise<boolean> {
-    if (size > this.#chain.prunedTo) return !block.holes
-    const own = await unlessCorrupt(Promise.resolve(this.#kv.pieceSizes?.(blockKey(block.seal.height))))
-    if (own?.join() !== pieceSizes(pointerTo('', block.bytes)).join()) return false
-    // Invented names could give a hole the size of an entry.
-    for (const [place, { names }] of block.holes ?? []) {
-      const indexes = await this.#kv.getMany(names.map(eventHashKey))
-      if (indexes.some((index) => !index || fromU64(index) !== block.seal.firstIndex + place)) return false
-      if (new Set(names.map(String)).size < names.length) return false
-    }
-    return true
   }
 }

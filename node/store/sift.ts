@@ -1,4 +1,5 @@
 /** Reads a store that may be corrupt: reports an unreadable value as a result, not as an error. */
+import { ArchiveError, archiveProblem, isArchiveError } from './archive/archive-error.ts'
 import { openValue } from './checked-kv.ts'
 import type { Kv } from './kv.ts'
 
@@ -24,7 +25,9 @@ export async function siftMany(raw: Kv, keys: readonly Uint8Array[]): Promise<Si
 export async function sift(raw: Kv, key: Uint8Array): Promise<Sifted> {
   try {
     return sifted(key, await raw.get(key))
-  } catch {
+  } catch (error) {
+    // An archive that does not respond says nothing about its blocks.
+    if (isArchiveError(error) && !error.facts.lost) throw new ArchiveError(archiveProblem(error), error.facts)
     return DAMAGED
   }
 }

@@ -64,6 +64,7 @@ function settings() {
   const { bytes } = opensslSuite.signer('ML-DSA-44', new Uint8Array(32)).publicKey
   const key = printVkey({ name, type: COSIGNATURE_TYPE, id: noteKeyId(name, COSIGNATURE_TYPE, bytes), bytes })
   return {
+    archive: { to: 'archive' },
     webhooks: { hooks: [] },
     witness: { witnesses: [{ key, url: `http://${NOBODY}` }] },
     mirrors: { to: [`nats://${NOBODY}/events`] },

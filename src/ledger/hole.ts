@@ -43,6 +43,15 @@ export function decodeLeaves(bytes: Uint8Array, max: number): LeavesWithHoles {
   return { leaves, holes }
 }
 
+/** Where each leaf or hole ends. `leaves` must be what `decodeLeaves` has returned for these very bytes. */
+export function leafEnds(bytes: Uint8Array, leaves: readonly Uint8Array[]): number[] {
+  return leaves.map((_, place) => {
+    const next = leaves[place + 1]
+    // The length of the next leaf comes before it.
+    return next ? next.byteOffset - bytes.byteOffset - 2 : bytes.length
+  })
+}
+
 /** The RFC 6962 leaf hash of each leaf. */
 export function* leafHashesOf({ leaves, holes }: LeavesWithHoles): Generator<Uint8Array> {
   for (const [place, leaf] of leaves.entries()) yield holes.get(place)?.hash ?? leafHash(leaf)

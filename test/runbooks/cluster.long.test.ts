@@ -281,6 +281,8 @@ describe('the runbook of each alert about a cluster', function () {
       'mirror-reduced',
       // test/recovery/self-repair.long.test.ts follows its runbook.
       'store-corrupt',
+      // test/archive/nodes.long.test.ts follows its runbook.
+      'archive-failing',
       // test/completeness/operating.long.test.ts follows their runbooks.
       'epoch-late',
       'epoch-differs',

@@ -87,6 +87,28 @@ export async function withUnknownRules({ genesis, blocks }: Chain): Promise<Chai
   return { genesis, blocks: made }
 }
 
+/** When the retention policy of `withRetention` is recorded. */
+export const RETENTION_TIME = TIME + 2 * 86_400_000
+
+/** The chain with a further block, in which the admins let entries be pruned after a day, and that leaf's index. */
+export async function withRetention({ genesis, blocks }: Chain): Promise<Chain & { decision: number }> {
+  const state = blocks.reduce(
+    (before, { block, entries }) => extend(before, block, entries),
+    genesisState(genesis),
+  )
+  const event = {
+    ...EVENT,
+    ledger: LEDGER,
+    type: 'dev.quantum-audit-trail.decision.retention.v1',
+    data: { rules: [{ sources: ['*'], types: ['*'], days: 1 }] },
+  }
+  const entries = [
+    await signEntry(PAYLOAD_TYPES.decision, utf8(JSON.stringify(event)), signer('ML-DSA-65', 1)),
+  ]
+  const block = await blockOn(state, entries, { time: RETENTION_TIME }, node)
+  return { genesis, blocks: [...blocks, { block, entries }], decision: block.seal.firstIndex }
+}
+
 function newRules({ sequence, rules, cosigners, adminQuorum, admins }: Membership): Promise<Entry> {
   const change = { ledger: LEDGER, sequence: sequence + 1, cosigners, adminQuorum, what: { put: admins[0]! } }
   const payload = encodeChange({ ...change, rules: rules + 1 })

@@ -30,7 +30,7 @@ import { encodeSyncAnswer } from '../../src/light/sync.ts'
 import { refused } from '../ledger/fixture.ts'
 import { until } from '../support/cluster.ts'
 import { memoryKv } from '../support/memory-kv.ts'
-import { blockFilesOf, type Chain, fillStore, makeChain } from './fixture.ts'
+import { blockFilesOf, type Chain, fillStore, makeChain, RETENTION_TIME, withRetention } from './fixture.ts'
 
 const corrupt = refused('store-damaged')
 const unpaced = async (work) => work()
@@ -39,7 +39,7 @@ const hurried = { ...systemClock, after: (ms, fn) => systemClock.after(ms < 30_0
 
 describe('the scrubber', function () {
   this.timeout(60_000)
-  let chain: Chain
+  let chain: Chain & { decision: number }
   let dir: string
   let raw: Awaited<ReturnType<typeof openStoreFolder>>
   let store: Awaited<ReturnType<typeof fillStore>>
@@ -48,7 +48,7 @@ describe('the scrubber', function () {
   let fatal: unknown
   const featureStores = new Map()
   before(async () => {
-    chain = await makeChain(4, (height) => (height === 4 ? 1 : 10))
+    chain = await withRetention(await makeChain(3, 10))
   })
   beforeEach(async () => {
     dir = await mkdtemp(join(tmpdir(), 'qat-scrub-'))
@@ -89,9 +89,9 @@ describe('the scrubber', function () {
         Array.fromAsync(raw.range(range)),
       ),
     )
-  const prune = (of, height: number, subject: string, prunedAt = 1) =>
+  const prune = (of, height: number, subject: string, prunedAt = RETENTION_TIME) =>
     of.pruning.prune({
-      ...{ height, why: { prunedAt, decision: 1 }, pause: async () => {} },
+      ...{ height, why: { prunedAt, decision: chain.decision }, pause: async () => {} },
       isDue: ({ claims }) => claims[0].subject === subject,
     })
 
@@ -207,21 +207,35 @@ describe('the scrubber', function () {
 
   it('takes only a block with the same entries pruned', async () => {
     const offer = async (height: number) =>
-      store.scrubbing.restore(height, await peer.chain.blockBytes(height), unpaced)
+      store.scrubbing.restore(height, await peer.chain.blockBytes(height), unpaced, Date.now())
     await prune(store, 2, 'app-1')
     await rm(join(dir, 'blocks'), { recursive: true })
     assert.equal(await offer(2), false, 'pruned content must not come back')
-    await prune(peer, 2, 'app-1', 2)
+    await prune(peer, 2, 'app-1', RETENTION_TIME + 1)
     assert.equal(await offer(2), true)
     for (const height of [1, 3]) {
       await prune(peer, height, 'app-0')
       assert.equal(await offer(height), false, 'content must not be withheld')
     }
     const { leaves, holes } = decodeBlock(await peer.chain.blockBytes(2), true)
-    const renamed = new Map(
-      [...holes].map(([place, hole]) => [place, { ...hole, names: [new Uint8Array(32)] }]),
-    )
-    assert.equal(await store.scrubbing.restore(2, encodeLeaves({ leaves, holes: renamed }), unpaced), false)
+    const forgeries = [
+      { names: [new Uint8Array(32)] },
+      { decision: 1 },
+      { decision: chain.decision + 1 },
+      { decision: 2 ** 40 },
+      { prunedAt: RETENTION_TIME - 7_200_000 },
+      { prunedAt: Date.now() + 7_200_000 },
+      { prunedAt: Number.MAX_SAFE_INTEGER },
+    ]
+    for (const forged of forgeries) {
+      const changed = new Map([...holes].map(([place, hole]) => [place, { ...hole, ...forged }]))
+      const bytes = encodeLeaves({ leaves, holes: changed })
+      assert.equal(
+        await store.scrubbing.restore(2, bytes, unpaced, Date.now()),
+        false,
+        JSON.stringify(forged),
+      )
+    }
   })
 
   for (const way of ['a pass', 'a read']) {

@@ -14,6 +14,10 @@ export interface Seaweedfs {
   /** For processes that use it in the place of AWS. */
   readonly env: Readonly<Record<string, string>>
   readonly client: S3Client
+  /** Ends the server as a crash does, and keeps its data. */
+  kill(): Promise<void>
+  /** Does not wait until it responds. */
+  restart(): void
   stop(): Promise<void>
 }
 
@@ -43,15 +47,21 @@ export async function startSeaweedfs(Bucket: string): Promise<Seaweedfs | undefi
     ],
     ...['-master.volumeSizeLimitMB=64', '-volume.max=32', '-volume.minFreeSpace=10MiB'],
   ]
-  const server = spawn(program.path, ['server', ...args], { cwd: dir, stdio: 'ignore' })
+  const start = () => spawn(program.path, ['server', ...args], { cwd: dir, stdio: 'ignore' })
+  let server = start()
+  const restart = () => {
+    server = start()
+  }
   const endpoint = `http://127.0.0.1:${ports[0]}`
   const client = new S3Client({ endpoint, region, credentials, forcePathStyle: true })
+  const kill = async () => {
+    if (server.exitCode !== null || server.signalCode !== null) return
+    server.kill('SIGKILL')
+    await once(server, 'exit')
+  }
   const stop = async () => {
     client.destroy()
-    if (server.exitCode === null && server.signalCode === null) {
-      server.kill('SIGKILL')
-      await once(server, 'exit')
-    }
+    await kill()
     await rm(dir, { recursive: true, force: true })
   }
   const succeeds = (work: () => Promise<unknown>) => until(() => work().then(Boolean, () => false), 90_000)
@@ -69,5 +79,5 @@ export async function startSeaweedfs(Bucket: string): Promise<Seaweedfs | undefi
     AWS_ACCESS_KEY_ID: credentials.accessKeyId,
     AWS_SECRET_ACCESS_KEY: credentials.secretAccessKey,
   }
-  return { port: ports[0]!, env, client, stop }
+  return { port: ports[0]!, env, client, kill, restart, stop }
 }

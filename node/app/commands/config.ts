@@ -5,6 +5,7 @@ import type { GlobalOptions } from '../../cli/options.ts'
 import { printJson, printText } from '../../cli/output.ts'
 import { givenPassphrase } from '../../crypto/given-passphrase.ts'
 import { FEATURES } from '../../features/list.ts'
+import { archiveSetting } from '../../folder/archive-setting.ts'
 import { checkConfig, FILES, readNodeFolder } from '../../folder/layout.ts'
 import { checkOwnName } from '../../folder/own-name.ts'
 import { OperationError } from '../../platform/operation-error.ts'
@@ -98,6 +99,7 @@ async function check({ dir, json }: GlobalOptions & { readonly dir: string }): P
   const { file, config, genesis } = await readNodeFolder(dir)
   checkConfig(dir, () => file.check(settingsOf(FEATURES)))
   const isNameChecked = await checkOwnName(dir, config, genesis, await givenPassphrase())
+  archiveSetting(dir, config)
   const { tls } = config.rpc
   if (tls) await readIdentity({ cert: resolve(dir, tls.cert), key: resolve(dir, tls.key) })
   for (const { name, check } of FEATURES) {

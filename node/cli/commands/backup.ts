@@ -12,6 +12,7 @@ import { syncFrom } from '../../client/sync-source.ts'
 import { useNativeCode } from '../../crypto/native.ts'
 import { opensslSuite } from '../../crypto/openssl.ts'
 import { verifyQueue } from '../../crypto/verify-queue.ts'
+import { archiveSetting } from '../../folder/archive-setting.ts'
 import { FILES, readNodeFolder } from '../../folder/layout.ts'
 import { answerFrom } from '../../ledger/sync/answer.ts'
 import { isMounted } from '../../platform/durable-file.ts'
@@ -130,8 +131,9 @@ async function runningNode(node: Target): Promise<Source> {
 }
 
 async function stoppedNode(dir: string): Promise<Source> {
-  const { genesis } = await readNodeFolder(dir)
-  const kv = await openStoreFolder(join(dir, FILES.store), { create: false })
+  const { config, genesis } = await readNodeFolder(dir)
+  const archive = archiveSetting(dir, config)?.address
+  const kv = await openStoreFolder(join(dir, FILES.store), { create: false, archive })
   try {
     const store = await LedgerStore.open(kv, genesis)
     const certificate = await store.certificates.newest()

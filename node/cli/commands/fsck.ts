@@ -6,6 +6,7 @@ import { syncFromAny } from '../../client/sync-source.ts'
 import { useNativeCode } from '../../crypto/native.ts'
 import { opensslSuite } from '../../crypto/openssl.ts'
 import { verifyQueue } from '../../crypto/verify-queue.ts'
+import { archiveSetting } from '../../folder/archive-setting.ts'
 import { checkOtherFiles } from '../../folder/check-files.ts'
 import { FILES, readNodeFolder } from '../../folder/layout.ts'
 import { commandsFor, keyRingOf, prepareNewKeys } from '../../folder/new-keys.ts'
@@ -87,7 +88,15 @@ async function fsck(dir: string, { repair, rpc = [], token, json }: Options): Pr
     })
   const inspector = inspectorThreads(genesis)
   try {
-    const task = { folder, genesis, name: config.name, suite, inspector, onProgress }
+    const task = {
+      folder,
+      genesis,
+      name: config.name,
+      suite,
+      inspector,
+      onProgress,
+      archive: archiveSetting(dir, config),
+    }
     const upgraded = repair && (await upgradeBesideStore(dir))
     if (upgraded?.steps.length && !json) printText(`${upgradeText(dir, upgraded)}\n`)
     const startMs = performance.now()

@@ -10,6 +10,7 @@ import { checkMemberName } from '../../../src/ledger/names.ts'
 import { useNativeCode } from '../../crypto/native.ts'
 import { opensslSuite } from '../../crypto/openssl.ts'
 import { verifyQueue } from '../../crypto/verify-queue.ts'
+import { archiveSetting } from '../../folder/archive-setting.ts'
 import { FILES, readNodeFolder } from '../../folder/layout.ts'
 import { commandsFor, keyRingOf, prepareNewKeys } from '../../folder/new-keys.ts'
 import { foundingRecord } from '../../folder/node-record.ts'
@@ -21,6 +22,7 @@ import { OperationError } from '../../platform/operation-error.ts'
 import { factSheet } from '../../platform/text.ts'
 import { type BackupResult, readBackup } from '../../store/backup.ts'
 import { BackupReader } from '../../store/backup-file.ts'
+import type { LedgerStore } from '../../store/ledger-store.ts'
 import { openLevel } from '../../store/level.ts'
 import { hasStore } from '../../store/level-files.ts'
 import type { Recovering } from '../../store/records.ts'
@@ -93,7 +95,7 @@ async function restore(file: string, { dir, without, force, json }: Options): Pr
     ...(without && { without: [...new Set(without)] }),
   }
   try {
-    const { result, kept } = await replaceStore(folder, genesis, async (store) => {
+    const build = async (store: LedgerStore) => {
       const done = await readBackup(reader, store, suite, (bytes, total) =>
         progress.update('Restoring', bytes, total, 'bytes'),
       ).catch((cause: unknown) => {
@@ -102,7 +104,10 @@ async function restore(file: string, { dir, without, force, json }: Options): Pr
       refuseStrangers(store.members.newest, without ?? [], config.name)
       await store.promises.setRecovering(mark)
       return { done, membership: store.members.newest, upgraded: await upgradeBesideStore(dir) }
-    })
+    }
+    const setting = archiveSetting(dir, config)
+    const archive = setting && { ...setting, end: Number.POSITIVE_INFINITY }
+    const { result, kept } = await replaceStore(folder, genesis, build, archive)
     progress.end()
     await forgetCursors(dir)
     const { done, membership, upgraded } = result

@@ -10,6 +10,7 @@ import { saidRelease } from '../member/present.ts'
 import { offeredJson, offeredPolicy, offeredText } from '../offered-policy.ts'
 import { type RpcOptions, rpcOption, tokenOption } from '../options.ts'
 import { printJson, printText } from '../output.ts'
+import { archiveText } from '../text/archive.ts'
 import { notesOf, type SeenNode } from '../text/cluster.ts'
 
 const EXAMPLES = `
@@ -101,6 +102,7 @@ function clusterText(reply: Json): string {
     ],
     ['Serves', servesOf(reply)?.join(', ')],
     ['Store', storeText(cluster.store)],
+    ['Archive', archiveText(cluster.store)],
     ['Import', importText(cluster.archiveStart)],
     ['Protocol', cluster.rules === undefined ? undefined : `version ${count(cluster.rules, '"rules"')}`],
     ['Epochs', epochsText(cluster.epochs)],

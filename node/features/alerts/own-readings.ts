@@ -6,6 +6,7 @@ import type { Kernel } from '../../kernel/kernel.ts'
 import { SourceHealth } from '../../plugin/source-health.ts'
 import type { Reading } from './judge.ts'
 import {
+  archiveReading,
   diskReading,
   endingReading,
   epochReadings,
@@ -44,12 +45,14 @@ export class OwnReadings {
   readonly #lasting: Lasting
   readonly #refused: LastMinute
   readonly #repaired: LastMinute
+  readonly #restored: LastMinute
 
   constructor(kernel: Kernel, lasting: Lasting) {
     this.#kernel = kernel
     this.#lasting = lasting
     this.#refused = new LastMinute(kernel.clock.elapsed())
     this.#repaired = new LastMinute(kernel.clock.elapsed())
+    this.#restored = new LastMinute(kernel.clock.elapsed())
   }
 
   async read(): Promise<Reading[]> {
@@ -77,6 +80,10 @@ export class OwnReadings {
     if (store) {
       const repaired = this.#repaired.growth(store.repairedBlocks + store.repairedRecords, clock.elapsed())
       own.push(storeReading(name, store.corruptBlocks, repaired, store.corruptStores))
+    }
+    if (store?.archive) {
+      const restored = this.#restored.growth(store.archive.restoredSegments, clock.elapsed())
+      own.push(archiveReading(name, store.archive, restored))
     }
     own.push(...endings.map((ending) => endingReading(name, ending)))
     // Without QKD there is no certificate for it.

@@ -1,7 +1,7 @@
 /** What one node can measure now, as readings for the rules: a pure function of what it observes. */
 
 import { UNPRINTABLE } from '../../../src/json.ts'
-import type { ClusterStatus } from '../../api/results.ts'
+import type { ArchiveStatus, ClusterStatus } from '../../api/results.ts'
 import type { MeterValue } from '../../platform/metrics.ts'
 import { counted } from '../../platform/text.ts'
 import type { SourceStatus } from '../../plugin/source-health.ts'
@@ -149,6 +149,24 @@ export function epochReadings(node: string, seconds: number, differing: number):
 export function historyReading(node: string, invalidHeight: number): Reading {
   const text = `${node} has found that block ${invalidHeight} is invalid although it is certified, and takes no further part.`
   return { rule: 'history-invalid', subject: node, value: 1, lastedMs: 0, text }
+}
+
+/**
+ * The text is recorded in the ledger, so it does not name the bucket.
+ * @param restored segments, within the last minute
+ */
+export function archiveReading(node: string, archive: ArchiveStatus, restored: number): Reading {
+  const { failingMs = 0, lostSegments: lost, undeletedSegments: undeleted } = archive
+  const findings: readonly (readonly [number, string])[] = [
+    [Number(failingMs >= 60_000), 'has been failing for over a minute'],
+    [lost, `has lost ${counted(lost, 'segment')}`],
+    [restored, `had lost ${counted(restored, 'segment')}, which the node has restored`],
+    [undeleted, `refuses to delete ${counted(undeleted, 'replaced segment')}, which may have pruned content`],
+  ]
+  const found = findings.filter(([count]) => count > 0)
+  const text = `The archive of ${node} ${found.map(([, what]) => what).join(', and ') || 'works'}.`
+  const value = found.reduce((sum, [count]) => sum + count, 0)
+  return { rule: 'archive-failing', subject: node, value, lastedMs: 0, text }
 }
 
 export function refusedReading(node: string, count: number): Reading {

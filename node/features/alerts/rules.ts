@@ -84,6 +84,14 @@ export const BUILT_IN = builtIn({
     severity: 'warning',
     judge: 'node',
   },
+  'archive-failing': {
+    watches:
+      "a node's archive: a minute of failures, lost or restored segments, and deletions that it refuses",
+    threshold: 1,
+    unit: 'findings',
+    severity: 'warning',
+    judge: 'node',
+  },
   'epoch-late': {
     watches: 'how long an epoch has ended without its leaf becoming final',
     threshold: 600,

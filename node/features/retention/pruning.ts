@@ -104,12 +104,12 @@ export class Pruning {
     if (isSame && clock.now() < this.#state.roundAt + DAY_MS) return
     if (!isSame) this.#state = { ...this.#state, retention: about, next: {} }
     const before = this.#state
-    const isDone = await this.#round(retention, retention.decision, signal)
-    const [entries, bytes] = [this.#state.entries - before.entries, this.#state.bytes - before.bytes]
-    if (entries > 0) {
-      const data = { entries, bytes, decision: retention.decision }
-      await outbox.record(prunedEvent(name, ledger, clock.now(), data))
-    }
+    const { decision } = retention
+    const isDone = await this.#round(retention, decision, signal).finally(async () => {
+      const [entries, bytes] = [this.#state.entries - before.entries, this.#state.bytes - before.bytes]
+      if (entries > 0)
+        await outbox.record(prunedEvent(name, ledger, clock.now(), { entries, bytes, decision }))
+    })
     if (isDone) await this.#save({ roundAt: clock.now() })
   }
 
@@ -141,7 +141,13 @@ export class Pruning {
         const isStopped = signal.aborted || this.#retention !== retention
         const startedMs = clock.elapsed()
         const until = now - DAY_MS * days
-        const pruned = isStopped ? undefined : await this.#pruneBlock(height, { until, isDue, decision })
+        const prune = () =>
+          this.#pruneBlock(height, { until, isDue, decision }).catch(async (error: unknown) => {
+            // The block may be in an archive that is down. The next attempt continues here.
+            if (height > from) await save(height)
+            throw error
+          })
+        const pruned = isStopped ? undefined : await prune()
         if (pruned) {
           found = { entries: found.entries + pruned.entries, bytes: found.bytes + pruned.bytes }
         }

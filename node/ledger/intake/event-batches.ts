@@ -12,6 +12,7 @@ import type { EventPlace } from '../../api/results.ts'
 import type { Sender } from '../../kernel/service.ts'
 import type { Clock } from '../../platform/clock.ts'
 import { FairQueue, type FairQueueLimits } from '../../platform/fair-queue.ts'
+import { isArchiveError } from '../../store/archive/archive-error.ts'
 import { overloaded } from './admission.ts'
 import { BatchQueue } from './batch-queue.ts'
 import { draftEntry, type StampedEvent, signBatch } from './gateway.ts'
@@ -194,8 +195,9 @@ export class EventBatches {
       // The senders begin to wait for the entry before it leaves this node, so that they miss nothing.
       await null
       const admitting = this.#admit(entry, events)
-      const verdict = await admitting.catch(() => undefined)
-      const isSplit = events.length > 1 && verdict !== undefined && isRejection(verdict)
+      // A repeated event is compared with the recorded one. If the archive has that and is down, the others need not wait.
+      const hasFault = await admitting.then(isRejection, isArchiveError)
+      const isSplit = events.length > 1 && hasFault
       // The events leave their seats before the senders learn the verdict on all of them.
       const sorting = isSplit ? this.#sortOut(events) : undefined
       resolve(admitting)
@@ -234,11 +236,16 @@ export class EventBatches {
   async #sortOut(events: readonly Waiting[]): Promise<void> {
     for (const event of events) event.stand()
     try {
-      const verdicts = await Promise.all(
-        events.map((event) => this.#ports.judge(draftEntry(event.stamped, this.#keyid))),
-      )
+      const judge = (event: Waiting) =>
+        this.#ports
+          .judge(draftEntry(event.stamped, this.#keyid))
+          .catch((error: unknown) => (isArchiveError(error) ? error : Promise.reject(error)))
+      const verdicts = await Promise.all(events.map(judge))
       const others = events.filter((_, i) => !verdicts[i])
-      for (const [i, event] of events.entries()) if (verdicts[i]) event.sit(verdicts[i])
+      for (const [i, verdict] of verdicts.entries()) {
+        if (verdict instanceof Error) events[i]!.fail(verdict)
+        else if (verdict) events[i]!.sit(verdict)
+      }
       // Without those that came meanwhile: one sender with faulty events could hold back all the others.
       if (others.length < events.length) await this.#record(others)
       // The verdict on an entry of one event is the last word.

@@ -20,7 +20,7 @@ export interface BlockRepairPorts {
   readonly store: Pick<LedgerStore, 'genesis' | 'scrubbing'>
   /** The nodes that can be asked at present. None is trusted. */
   readonly sources: () => readonly Pick<Source, 'name' | 'sync'>[]
-  readonly clock: Pick<Clock, 'after' | 'elapsed'>
+  readonly clock: Pick<Clock, 'after' | 'elapsed' | 'now'>
   readonly logger: Logger
   readonly onRepaired: () => void
 }
@@ -63,6 +63,10 @@ export class BlockRepairs {
     await this.#throttle.rest(this.#heights.size > 0 ? this.#retryMs : RETRY_MS.max)
     this.#retryMs = Math.min(2 * this.#retryMs, RETRY_MS.max)
     if (this.#heights.has(0)) await this.#restore(0, this.#ports.store.genesis.block.bytes, 'genesis.block')
+    for (const height of this.#heights) {
+      const bytes = await this.#ports.store.scrubbing.archivedCopy(height)
+      if (bytes) await this.#restore(height, bytes, 'the archive')
+    }
     for (const source of this.#ports.sources()) await this.#ask(source)
   }
 
@@ -98,8 +102,8 @@ export class BlockRepairs {
   }
 
   async #restore(height: number, bytes: Uint8Array, from: string): Promise<void> {
-    const { store, logger, onRepaired } = this.#ports
-    if (!(await store.scrubbing.restore(height, bytes, this.#throttle.paced))) return
+    const { store, logger, clock, onRepaired } = this.#ports
+    if (!(await store.scrubbing.restore(height, bytes, this.#throttle.paced, clock.now()))) return
     this.#heights.delete(height)
     logger.warn({ height, from }, 'a corrupt or missing block was verified and restored')
     onRepaired()

@@ -5,6 +5,7 @@ import { policyOf } from '../../../src/ledger/membership.ts'
 import type { ReadFile } from '../../../src/light/tile-source.ts'
 import { parseCheckpoint } from '../../../src/notes/checkpoint.ts'
 import { parseNote } from '../../../src/notes/note.ts'
+import { archiveSetting } from '../../folder/archive-setting.ts'
 import { FILES, readNodeFolder } from '../../folder/layout.ts'
 import { LedgerReader } from '../../ledger/reading/reader.ts'
 import { LedgerStore } from '../../store/ledger-store.ts'
@@ -13,8 +14,9 @@ import { type LogReader, logFilesOf } from './log-file.ts'
 
 /** @param dir the node's folder */
 export async function openStoreFiles(dir: string): Promise<{ read: ReadFile; close: () => Promise<void> }> {
-  const { genesis } = await readNodeFolder(dir)
-  const kv = await openStoreFolder(join(dir, FILES.store), { create: false })
+  const { config, genesis } = await readNodeFolder(dir)
+  const archive = archiveSetting(dir, config)?.address
+  const kv = await openStoreFolder(join(dir, FILES.store), { create: false, archive })
   try {
     return { read: await storeFiles(await LedgerStore.open(kv, genesis)), close: () => kv.close() }
   } catch (error) {

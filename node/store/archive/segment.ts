@@ -8,8 +8,8 @@ import { Writer } from '../../../src/codec/writer.ts'
 import { sha256 } from '../../../src/crypto/hash.ts'
 import { FormatError, invariant } from '../../../src/errors.ts'
 import type { Block } from '../../../src/ledger/block.ts'
+import { decodeLeaves, leafEnds } from '../../../src/ledger/hole.ts'
 import { BLOCK_BYTES_MAX, BLOCK_ENTRIES_MAX, HASH_BYTES, NOTE_BYTES_MAX } from '../../../src/limits.ts'
-import { pieceEnds } from '../block-pointer.ts'
 import type { SegmentName } from './segment-name.ts'
 
 const MAGIC = utf8('qat-segment/v1\n')
@@ -98,7 +98,7 @@ export class SegmentWriter {
     const { bytes, leaves, leafHashes, holes, seal } = block
     invariant(!this.#first || toHex(seal.previous) === this.#lastId, 'A segment has consecutive blocks.')
     const rows = Buffer.alloc(leaves.length * ROW_BYTES)
-    for (const [place, end] of pieceEnds(bytes).entries()) {
+    for (const [place, end] of leafEnds(bytes, decodeLeaves(bytes, leaves.length).leaves).entries()) {
       rows.writeUInt32BE(end, place * ROW_BYTES)
       rows[place * ROW_BYTES + 4] = holes?.has(place) ? 1 : 0
       rows.set(leafHashes[place]!, place * ROW_BYTES + 5)
