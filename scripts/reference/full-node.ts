@@ -2,9 +2,10 @@
  * What a node with all its features offers: its methods and its metrics. A real node is asked, since features declare both
  * when it starts.
  */
-import { mkdtemp, rm } from 'node:fs/promises'
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { rootCertificates } from 'node:tls'
 import type { Registry } from 'prom-client'
 import { startNode } from '../../node/app/start.ts'
 import { createClient } from '../../node/client/transport.ts'
@@ -57,6 +58,7 @@ export interface DescribedMetric {
 const LOOPBACK = '127.0.0.1'
 /** Nothing listens here. The node tries again later, and goes on. */
 const NOBODY = `${LOOPBACK}:9`
+const ROOTS_FILE = 'tsa-roots.pem'
 
 /** Some features offer something only if they have settings. */
 function settings() {
@@ -67,6 +69,7 @@ function settings() {
     archive: { to: 'archive' },
     webhooks: { hooks: [] },
     witness: { witnesses: [{ key, url: `http://${NOBODY}` }] },
+    timestamps: { authorities: [{ url: `http://${NOBODY}`, roots: ROOTS_FILE }] },
     mirrors: { to: [`nats://${NOBODY}/events`] },
     login: {
       issuer: `http://${NOBODY}`,
@@ -88,6 +91,7 @@ export async function askFullNode(): Promise<Offer> {
       nodes: [{ name: 'alpha', team: 'a', ...place }],
       features: [planQkd({ mode: 'prefer', ports: () => ({ api: 0, links: 0 }) })],
     })
+    await writeFile(join(nodes[0]!.dir, ROOTS_FILE), rootCertificates[0]!)
     await changeSettings(nodes[0]!.dir, settings())
     let registry: Registry | undefined
     const listener = feature({

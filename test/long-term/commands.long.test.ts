@@ -2,7 +2,11 @@
 import assert from 'node:assert/strict'
 import { appendFile, copyFile, cp, readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { connect } from '../../node/client/index.ts'
+import { startNode } from '../../node/app/start.ts'
+import { connect, type Proof } from '../../node/client/index.ts'
+import { FEATURES } from '../../node/features/list.ts'
+import { timestamps } from '../../node/features/timestamps/feature.ts'
+import { feature } from '../../node/plugin/feature.ts'
 import { decodeAnchors, STAMP_EVENTS } from '../../src/light/anchors.ts'
 import { qat, run, scratch } from '../cli/run-qat.ts'
 import { envelopeJson, event, signedEvent, type TestCluster, until } from '../support/cluster.ts'
@@ -20,6 +24,7 @@ describe('long-term proofs from a node', function () {
   let settings: string
   const ids: string[] = []
   let saved: string
+  let question: string[]
 
   const command = async (code: number, ...args: string[]) => {
     const ended = await qat(args, { cwd: path() })
@@ -63,6 +68,8 @@ describe('long-term proofs from a node', function () {
     await record()
     await prove(0, ids[0], '--out', 'old')
     await record()
+    const [{ complete }] = (await prove(0, '--complete', '--subject', 'release', '--out', 'list', '--json')).json()
+    question = ['--subject', 'release', '--to', complete.to]
     await command(0, 'light', cluster.url('alpha'), '--once', '--policy', 'policy', '--checkpoints', 'kept')
     saved = join('kept', (await readdir(path('kept')))[0])
     await record()
@@ -210,6 +217,19 @@ describe('long-term proofs from a node', function () {
     assert.match((await prove(1, '--renew', 'changed', '--out', 'laundered')).stderr, /does not have leaf/)
   })
 
+  it('does the same for a proof of completeness', async () => {
+    await prove(0, '--complete', ...question, '--at', saved, '--time-stamp', '--out', 'list.html')
+    await prove(0, '--renew', 'list', '--at', saved, '--time-stamp', '--out', 'list.zip')
+    const stolen = ['--policy', 'policy', '--tsa-roots', 'roots.pem', '--compromised', 'alpha@2098-01-01']
+    for (const [proof, ...trust] of [['list.html', '--checkpoint', saved], ['list.zip', ...stolen]]) {
+      const { stdout } = await command(0, 'verify', proof, ...question, ...trust)
+      console.log(stdout)
+      assert.match(stdout, /COMPLETE/)
+    }
+    const { stderr } = await prove(1, '--complete', '--subject', 'release', '--at', saved, '--out', 'until-now')
+    assert.match(stderr, /earlier --to/)
+  })
+
   it('does the same in the client library', async () => {
     const ledger = await connect({ rpc: cluster.url('alpha'), policy: cluster.policy })
     const [checkpoint, tsaRoots] = [await readFile(path(saved), 'utf8'), await tsa.pem('root')]
@@ -254,5 +274,61 @@ describe('long-term proofs from a node', function () {
     await prove(0, ids[0], '--time-stamp', '--out', 'two')
     const [first, second] = decodeAnchors(await readFile(path('two/anchors.json')))
     assert.ok(second.size > first.size)
+  })
+
+  it('records a certificate that exceeds one entry in parts', async () => {
+    const line = (i: number) => `\u2014 witness-${i}.example ${Buffer.alloc(2_432, i).toString('base64')}\n`
+    const padding = Array.from({ length: 25 }, (_, i) => line(i)).join('')
+    const large = feature({
+      name: 'large',
+      async open(kernel) {
+        const checkpoint = async () => {
+          const view = await kernel.reader.checkpoint()
+          return { ...view, note: view.note + padding }
+        }
+        const reader = {
+          checkpoint,
+          barrier: (ms) => kernel.reader.barrier(ms),
+          query: (...args) => kernel.reader.query(...args),
+        }
+        const config = { authorities: [{ url: `${server.url}/large`, roots: path('chain.pem') }] }
+        return timestamps.open({ ...kernel, reader }, config, undefined)
+      },
+    })
+    await record()
+    await cluster.stop('alpha')
+    await writeFile(join(cluster.folder('alpha'), 'qat.yaml'), settings)
+    const features = [...FEATURES.filter((each) => each !== timestamps), large]
+    const node = await startNode(cluster.folder('alpha'), { features, logLevel: 'error' })
+    try {
+      const ledger = await connect({ rpc: node.rpcUrl, token: cluster.token, policy: cluster.policy })
+      let proof: Proof | undefined
+      await until(async () => {
+        proof = await ledger.prove(ids.at(-1), { timeStamp: true }).catch(() => undefined)
+        return proof !== undefined
+      })
+      assert.ok(decodeAnchors(proof.files['anchors.json'])[0].stamp.certificate.endsWith(padding))
+      const { entries } = await ledger.verify(proof, { tsaRoots: await tsa.pem('root') })
+      assert.equal(entries[0].proven.timeStamp.coversQuorum, true)
+    } finally {
+      await node.stop()
+    }
+  })
+
+  it('a node without the setting loads no ASN.1 library', async () => {
+    await cluster.stop('alpha').catch(() => {})
+    await writeFile(join(cluster.folder('alpha'), 'qat.yaml'), settings)
+    const program = `
+      import { createRequire } from 'node:module'
+      const { startNode } = await import(${JSON.stringify(import.meta.resolve('../../node/app/start.ts'))})
+      const loaded = () => Object.keys(createRequire(import.meta.url).cache).some((file) => file.includes('asn1js'))
+      const node = await startNode(process.argv[2], { logLevel: 'error' })
+      const idle = loaded()
+      await import(${JSON.stringify(import.meta.resolve('../../node/features/timestamps/authority.ts'))})
+      console.log(JSON.stringify({ idle, configured: loaded() }))
+      await node.stop()`
+    await writeFile(path('idle.mjs'), program)
+    const ended = await run([path('idle.mjs'), cluster.folder('alpha')])
+    assert.deepEqual(ended.json(), [{ idle: false, configured: true }], ended.stderr)
   })
 })

@@ -1,5 +1,6 @@
 /** Somebody has the keys of a retired quorum, and forges proofs. */
 import assert from 'node:assert/strict'
+import { longTermText } from '../../node/cli/text/long-term.ts'
 import { connect } from '../../node/client/index.ts'
 import { encodeAnchors } from '../../src/light/anchors.ts'
 import { scratch } from '../cli/run-qat.ts'
@@ -268,10 +269,8 @@ describe('proofs after the keys are stolen', function () {
         'no-time-stamp',
       )
       const fresh = [anchor(forged.first, forged.first, await stampOf(certificate, '20260701000000Z'))]
-      assert.equal(
-        (await verify(bundle, fresh, { tsaRoots })).timeStamp.beforeMs,
-        Date.UTC(2026, 6, 1, 0, 0, 1),
-      )
+      const { facts } = longTermText([await verify(bundle, fresh, { tsaRoots })], true)
+      assert.match(facts.join('\n'), /existed before 2026-07-01.*\nWarning,the time stamp is 150 days later/)
       await isUndecided(
         verify(bundle, fresh, { tsaRoots, compromised: lost(STOLEN, 'ada', 'bob') }),
         'compromised-key',

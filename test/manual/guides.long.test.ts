@@ -36,6 +36,11 @@ const GUIDES: readonly Guide[] = [
     },
   },
   { file: 'docs/guides/completeness.md' },
+  {
+    file: 'docs/guides/long-term.md',
+    // The devnet has no time-stamping authority. test/long-term runs these commands with one.
+    instead: { 'qat prove ID --time-stamp': '', 'qat verify stamped.zip': '' },
+  },
   { file: 'docs/guides/developer.md' },
   { file: 'docs/guides/security-engineer.md' },
   { file: 'docs/guides/auditor.md' },
