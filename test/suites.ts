@@ -389,7 +389,7 @@ export const SUITES: readonly Suite[] = [
       'node/crypto/{time-stamp,x509}*',
       'node/{cli,client}/**/{fetch-,find-stamps,long-term,proof,prove,renew,verify}*',
     ],
-    seconds: 90,
+    seconds: 120,
     maySkip: 'the time-stamping authority needs the openssl command',
   },
   { name: 'witness', tests: long('witness'), paths: ['node/features/witness/**'], seconds: 25 },

@@ -50,10 +50,17 @@ export async function withAnchors(
   for (bundle of handed.bundles(NO_POLICY));
   const last = readWithoutPolicy(bundle!)
   const { index } = last.proof
-  if (at) await checkReach(node, at, tree, index, lastIndex(last))
+  const [what, instead] = handed.complete
+    ? ['the end of the epoch in which the period ends', 'give an earlier --to']
+    : [`entry ${index}`, 'prove only earlier entries']
+  if (at) await checkLedger(node, at, tree)
+  if (at && lastIndex(last) >= at.size) {
+    const message = `The ledger recorded ${what} after the checkpoint, which has ${at.size} leaves. Give a later checkpoint, or ${instead}.`
+    throw new OperationError('not-found', message, { index })
+  }
   const stamps = timeStamp ? await findStamps(node, lastIndex(last), last.records?.seal.seal.time) : []
   if (timeStamp && stamps.length === 0) {
-    const message = `No time stamp covers entry ${index} yet. A node records one a day if its qat.yaml has "timestamps". Retry after the next one, or prove only earlier entries.`
+    const message = `No time stamp covers ${what} yet. A node records one a day if its qat.yaml has "timestamps". Retry after the next one, or ${instead}.`
     throw new OperationError('not-found', message, { index })
   }
   const ofStamp = (stamp: Stamp) => ({ ...certifiedTree(stamp.certificate), stamp })
@@ -68,22 +75,12 @@ export async function withAnchors(
   return { files: { ...files, [ANCHORS_FILE]: encodeAnchors(anchors) }, size }
 }
 
-async function checkReach(
-  node: Target,
-  at: Checkpoint,
-  tree: Checkpoint,
-  index: number,
-  last: number,
-): Promise<void> {
+async function checkLedger(node: Target, at: Checkpoint, tree: Checkpoint): Promise<void> {
   if (at.origin !== tree.origin)
     throw new OperationError(
       'usage',
       `The checkpoint is of the ledger ${at.origin}, and the node serves ${tree.origin}.`,
     )
-  if (last >= at.size) {
-    const message = `Entry ${index} was recorded after the checkpoint, which has ${at.size} leaves. Give a later checkpoint.`
-    throw new OperationError('not-found', message, { index })
-  }
   const size = readReply(await ask(node, 'node.status'), sizeOf)
   if (size >= at.size) return
   const message = `The checkpoint has ${at.size} leaves, and the node only ${size}. It is behind, or has lost entries. Ask another node.`

@@ -68,7 +68,9 @@ describe('long-term proofs from a node', function () {
     await record()
     await prove(0, ids[0], '--out', 'old')
     await record()
-    const [{ complete }] = (await prove(0, '--complete', '--subject', 'release', '--out', 'list', '--json')).json()
+    const [{ complete }] = (
+      await prove(0, '--complete', '--subject', 'release', '--out', 'list', '--json')
+    ).json()
     question = ['--subject', 'release', '--to', complete.to]
     await command(0, 'light', cluster.url('alpha'), '--once', '--policy', 'policy', '--checkpoints', 'kept')
     saved = join('kept', (await readdir(path('kept')))[0])
@@ -113,7 +115,7 @@ describe('long-term proofs from a node', function () {
   it('refuses what the checkpoint cannot confirm', async () => {
     assert.match(
       (await prove(1, ids[2], '--at', saved, '--out', 'later')).stderr,
-      /recorded after the checkpoint/,
+      /recorded entry \d+ after the checkpoint/,
     )
     assert.match(
       (await command(6, 'verify', 'old', '--checkpoint', saved)).stderr,
@@ -221,12 +223,25 @@ describe('long-term proofs from a node', function () {
     await prove(0, '--complete', ...question, '--at', saved, '--time-stamp', '--out', 'list.html')
     await prove(0, '--renew', 'list', '--at', saved, '--time-stamp', '--out', 'list.zip')
     const stolen = ['--policy', 'policy', '--tsa-roots', 'roots.pem', '--compromised', 'alpha@2098-01-01']
-    for (const [proof, ...trust] of [['list.html', '--checkpoint', saved], ['list.zip', ...stolen]]) {
+    for (const [proof, ...trust] of [
+      ['list.html', '--checkpoint', saved],
+      ['list.zip', ...stolen],
+    ]) {
       const { stdout } = await command(0, 'verify', proof, ...question, ...trust)
-      console.log(stdout)
-      assert.match(stdout, /COMPLETE/)
+      assert.match(stdout, /^VERIFIED: NONE IS MISSING/)
     }
-    const { stderr } = await prove(1, '--complete', '--subject', 'release', '--at', saved, '--out', 'until-now')
+    const answer = (await command(0, 'verify', 'list.zip', ...question, ...stolen, '--json')).json().at(-1)
+    assert.deepEqual([answer.complete.list.length, answer.stands.ledger], [2, 'time-stamp'])
+    const { stderr } = await prove(
+      1,
+      '--complete',
+      '--subject',
+      'release',
+      '--at',
+      saved,
+      '--out',
+      'until-now',
+    )
     assert.match(stderr, /earlier --to/)
   })
 

@@ -28,6 +28,7 @@ import { readKeys } from '../member/submitter-keys.ts'
 import type { GlobalOptions } from '../options.ts'
 import { printJson, printText } from '../output.ts'
 import { completeText } from '../text/complete.ts'
+import { longTermJson } from '../text/long-term.ts'
 import { recordText } from '../text/record.ts'
 import { provenFields } from '../text/sealed-fields.ts'
 import { type ProvenEntry, setText, summaryText, verdictJson, verdictText } from '../text/verdict.ts'
@@ -188,7 +189,9 @@ async function verify(
       const trust = leaves[0]!.proven.bySavedCheckpoint
         ? { checkpoint: { file: path } }
         : { policy: { file: path, trusted: !isBundled } }
-      printJson({ input, ok: true, origin, ...trust, complete: completeListOf(complete) })
+      // The epoch leaf comes last, and the list rests on it.
+      const longTerm = longTermJson(leaves.at(-1)!.proven)
+      printJson({ input, ok: true, origin, ...trust, ...longTerm, complete: completeListOf(complete) })
     }
   } else if (complete && event === undefined) printText(completeText(complete, entries, used, asked))
   else printText(shown.length === 1 ? verdictText(shown[0]!, used, event) : setText(shown, used))
