@@ -94,6 +94,11 @@ export class BlobStore {
     const read = async (signal: AbortSignal) => {
       const body = await this.#driver.range(path, start, end, signal)
       if (!body) return undefined
+      // A file was read into a buffer of its own.
+      if (this.isLocal && Array.isArray(body) && body.length === 1) {
+        const [{ buffer, byteOffset, length }] = body as [Uint8Array]
+        return new Uint8Array(buffer, byteOffset, length)
+      }
       const bytes = new Uint8Array(end - start)
       let length = 0
       // A body that is read to its end leaves the connection open for the next request.
