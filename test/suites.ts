@@ -307,7 +307,11 @@ export const SUITES: readonly Suite[] = [
   {
     name: 'archive',
     tests: long('archive'),
-    paths: ['node/{blob,store}/**', 'node/ledger/{archive,scrub}/**', 'node/{app,folder}/*archive*'],
+    paths: [
+      'node/{blob,store}/**',
+      'node/ledger/{archive,scrub,sync/import}/**',
+      'node/{app,folder}/*archive*',
+    ],
     programs: ['azurite', 'seaweedfs'],
     seconds: 150,
     maySkip: MAY_NOT_MOUNT,
