@@ -105,6 +105,13 @@ describe('the page of proofs in Chromium', () => {
     assert.deepEqual([badge, steps[4], await page.isVisible('#answer')], ['Invalid proof', 'false', false])
   })
 
+  it('says that it has not checked the time stamps of a verified proof', async () => {
+    await judge({})
+    assert.equal(await page.isVisible('#anchors'), false)
+    assert.equal((await judge({ anchors: '{"anchors":[]}' })).badge, 'Verified in this browser')
+    assert.match(await page.textContent('#anchors'), /^Not checked: the time stamps/)
+  })
+
   it('verifies by the policy that the reader gives, and asks nobody', async () => {
     const { badge, verdict, steps } = await judge({})
     assert.equal(badge, 'Verified in this browser')

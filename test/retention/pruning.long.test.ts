@@ -2,6 +2,8 @@
 import { deepEqual, equal, match, ok, rejects } from 'node:assert/strict'
 import { join } from 'node:path'
 import type { EntryView } from '../../node/api/results.ts'
+import { connect } from '../../node/client/index.ts'
+import { readProof } from '../../node/client/proof-input.ts'
 import type { RetentionView } from '../../node/features/retention/methods.ts'
 import { qat } from '../cli/run-qat.ts'
 import {
@@ -65,11 +67,12 @@ describe('a ledger whose admins let old entries go', function () {
 
     await rejects(cluster.call('alpha', 'entry.get', { id: old }), { code: 'pruned' })
     equal((await qat(['verify', proof, '--policy', policy])).code, 0)
-    const renewed = join(cluster.dir, 'renewed')
-    equal((await qat(['prove', '--renew', proof, '--out', renewed, ...rpc])).code, 0)
-    const [was, is] = (await qat(['verify', proof, renewed, '--policy', policy, '--json'])).json()
-    deepEqual([is!.ok, is!.id], [true, old])
-    ok(Number(is!.size) > Number(was!.size))
+    const client = await connect({ rpc: cluster.url('alpha'), policy: cluster.policy })
+    const kept = await readProof(proof)
+    const [was] = (await client.verify(kept)).entries
+    const [is] = (await client.verify(await client.prove({ renew: kept }))).entries
+    equal(is.id, old)
+    ok(is.proven.size > was.proven.size)
     const repeated = envelopeJson(await signedEvent(cluster.submitter, { id: `old-${ENTRIES / 2}` }))
     const again = await cluster.call<EntryView>('bravo', 'entry.submit', { entry: repeated, wait: 'final' })
     equal(again.id, old)
