@@ -86,12 +86,13 @@ export class Archive {
     return this.#state
   }
 
-  get reads(): Pick<GuardedReads, 'counts' | 'recovered'> {
+  get reads(): Pick<GuardedReads, 'counts'> {
     return this.#reads
   }
 
-  get cachedBytes(): number {
-    return this.#cache.bytes
+  /** Changes whenever the catalog does. */
+  get commits(): number {
+    return this.#commits
   }
 
   /** Throws OperationError `usage` if the address is invalid, or its SDK is not installed. */

@@ -52,6 +52,40 @@ describe('the pruning of a node', () => {
     stop.abort()
     deepEqual(said, ['pruning failed'])
   })
+
+  it('counts and compacts what it has pruned before a block could not be read, and continues there', async () => {
+    const clock = new ManualClock()
+    const reader = {
+      ...ledgerOf([RULES]).reader,
+      block: async () => ({ time: new Date(clock.now()).toISOString() }),
+    }
+    const [asked, compacted, recorded] = [[], [], []]
+    const prune = async (height) => {
+      if (asked.push(height) === 3) throw new Error('The archive is down.')
+      return height < 4 ? { entries: 1, bytes: 10 } : undefined
+    }
+    const pruning = new Pruning({
+      ...{ clock, reader, writeState: async () => {} },
+      pruner: { prune, compact: async (...range) => compacted.push(range) },
+      outbox: { record: async ({ data }) => recorded.push(data.entries) },
+    } as unknown as PruningPorts)
+    await pruning.look()
+    const { signal } = new AbortController()
+    const round = () => Promise.all([pruning.prune(signal), clock.pass(1_000)])
+    await rejects(round(), /is down/)
+    await round()
+    deepEqual(
+      [asked, compacted, recorded],
+      [
+        [1, 2, 3, 3, 4],
+        [
+          [1, 2],
+          [3, 3],
+        ],
+        [2, 1],
+      ],
+    )
+  })
 })
 
 describe('decisions about retention', () => {

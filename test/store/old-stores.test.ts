@@ -10,8 +10,10 @@ import { cp, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { brotliDecompressSync } from 'node:zlib'
+import { openNodeStore } from '../../node/app/open-archive.ts'
 import { opensslSuite } from '../../node/crypto/openssl.ts'
 import { LedgerReader } from '../../node/ledger/reading/reader.ts'
+import { createLogger } from '../../node/platform/logger.ts'
 import { checkFolder } from '../../node/store/check-folder.ts'
 import { checkedKv } from '../../node/store/checked-kv.ts'
 import { blockKey, LOOKUPS, META } from '../../node/store/keys.ts'
@@ -52,6 +54,23 @@ describe('a store of an earlier release', function () {
     const genesis = given ?? (await exampleGenesis())
     const task = { folder: join(dir, version), genesis, name: 'ada', suite: opensslSuite }
     return checkFolder({ ...task, onProgress: () => {} })
+  }
+
+  for (const version of ['4', '5']) {
+    it(`leaves layout ${version} only if its node gets an archive`, async () => {
+      const folder = join(dir, `archived-${version}`)
+      await cp(join(dir, version), folder, { recursive: true })
+      const layouts = []
+      for (const archive of [undefined, join(dir, 'archive')]) {
+        const kv = await openNodeStore(folder, { archive }, createLogger('ada', 'silent'))
+        layouts.push([layoutOf(await checkedKv(kv).get(META.version)), kv.archive?.state.address])
+        await kv.close()
+      }
+      assert.deepEqual(layouts, [
+        [Number(version), undefined],
+        [6, join(dir, 'archive')],
+      ])
+    })
   }
 
   for (const version of ['1', '2']) {

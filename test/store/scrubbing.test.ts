@@ -171,6 +171,16 @@ describe('the scrubber', function () {
     assert.deepEqual(await store.chain.blockBytes(1), chain.blocks[0].block.bytes)
   })
 
+  it('lets a node start without applied blocks below its newest one', async () => {
+    await rm((await blockFilesOf(dir)).sort()[1])
+    assert.deepEqual(
+      (await store.log.blocksFrom(0)).map(({ seal }) => seal.height),
+      [3, 4],
+    )
+    await raw.write([{ key: blockKey(4) }], true)
+    await assert.rejects(store.log.blocksFrom(0), corrupt)
+  })
+
   it('replaces the file of a block that has an unreadable sector', async () => {
     const [file] = (await blockFilesOf(dir)).sort()
     const { read } = BlockFiles.prototype

@@ -50,6 +50,8 @@ export class ArchiveKeeper {
   readonly #dueMs = { survey: 0, verify: 0 }
   /** By path: why the bucket has refused a deletion, and whether it was tried since the last survey. */
   readonly #refused = new Map<string, { readonly why: string; isDue: boolean }>()
+  /** The deletions that are due, as of a version of the catalog. */
+  #obsolete: { commits: number; readonly paths: string[] } = { commits: -1, paths: [] }
   /** The stale segments of the round before. One that has changed since is still being pruned. */
   #staleBefore = new Map<number, number>()
   /** The height of a block whose read has failed. It is tried until it succeeds. */
@@ -185,6 +187,7 @@ export class ArchiveKeeper {
       logger.warn({ address }, 'the archive has all segments; its former address is no longer read or pruned')
     }
     for (const refusal of this.#refused.values()) refusal.isDue = true
+    this.#obsolete.commits = -1
     const { each, min, max } = SURVEY_MS
     this.#dueMs.survey = clock.elapsed() + Math.min(max, Math.max(min, each * segments))
     return false
@@ -201,7 +204,15 @@ export class ArchiveKeeper {
 
   async #removeObsolete(): Promise<boolean> {
     const { archive, logger } = this.#ports
-    const path = (await archive.catalog.obsolete()).find((each) => this.#refused.get(each)?.isDue ?? true)
+    // Under Object Lock there may be thousands, so they are not read again in each round.
+    if (this.#obsolete.paths.length === 0 && this.#obsolete.commits !== archive.commits) {
+      const { commits } = archive
+      const all = await archive.catalog.obsolete()
+      const known = new Set(all)
+      for (const path of this.#refused.keys()) if (!known.has(path)) this.#refused.delete(path)
+      this.#obsolete = { commits, paths: all.filter((path) => this.#refused.get(path)?.isDue ?? true) }
+    }
+    const path = this.#obsolete.paths.at(-1)
     if (path === undefined) return false
     await this.#archiver.claim()
     try {
@@ -217,6 +228,7 @@ export class ArchiveKeeper {
       }
       this.#refused.set(path, { why: error.message, isDue: false })
     }
+    this.#obsolete.paths.pop()
     return true
   }
 

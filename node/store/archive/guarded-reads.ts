@@ -39,9 +39,4 @@ export class GuardedReads {
       this.#running--
     }
   }
-
-  /** For when somebody else has seen the bucket respond. */
-  recovered(): void {
-    this.#failure = undefined
-  }
 }
