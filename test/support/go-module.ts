@@ -20,7 +20,12 @@ const BUILD_MS = 180_000
 const DOWNLOAD_MS = 60_000
 
 // The toolchain that is here must do: none is fetched. What go.sum does not name is refused.
-const ENV = { ...process.env, GOTOOLCHAIN: 'local', GOFLAGS: '-mod=readonly -buildvcs=false', GOWORK: 'off' }
+export const GO_ENV = {
+  ...process.env,
+  GOTOOLCHAIN: 'local',
+  GOFLAGS: '-mod=readonly -buildvcs=false',
+  GOWORK: 'off',
+}
 
 /**
  * A `describe` with the judge built from the Go module in `folder`; one pending line where that cannot be.
@@ -47,7 +52,7 @@ export function describeGo(
       const copy = join(scratch, 'module')
       cpSync(cwd, copy, { recursive: true })
       prepare(copy)
-      execFileSync('go', ['build', '-o', join(scratch, 'judge'), '.'], { cwd: copy, env: ENV })
+      execFileSync('go', ['build', '-o', join(scratch, 'judge'), '.'], { cwd: copy, env: GO_ENV })
     })
     after(() => rmSync(scratch, { recursive: true, force: true }))
     const judge = (...args: readonly string[]) => {
@@ -73,7 +78,7 @@ export function goModuleZip(module: string, sum: string): string | undefined {
 
 /** Why the module's requirements cannot be downloaded; undefined if they are here. */
 function downloadFault(cwd: string): string | undefined {
-  const options = { cwd, env: ENV, timeout: DOWNLOAD_MS, encoding: 'utf8' } as const
+  const options = { cwd, env: GO_ENV, timeout: DOWNLOAD_MS, encoding: 'utf8' } as const
   const { status, error, stderr } = spawnSync('go', ['mod', 'download'], options)
   if (status === 0) return undefined
   return error ? 'there is no Go here' : stderr.split('\n', 1)[0]

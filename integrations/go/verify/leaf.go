@@ -67,9 +67,10 @@ func parseLeaf(data []byte) (*leaf, error) {
 	return l, v.Err()
 }
 
-// readLeaf reads the envelope, and its payload by section 4, 5 or 7.
-func readLeaf(document ijson.Value) *leaf {
-	e := readEnvelope(document)
+func readLeaf(v ijson.Value) *leaf { return decodeLeaf(readEnvelope(v)) }
+
+// decodeLeaf reads the payload by section 4, 5, 7 or 16.
+func decodeLeaf(e *envelope) *leaf {
 	l := &leaf{envelope: e, kind: kinds[e.payloadType]}
 	parse := ijson.ParseCanonical
 	if l.kind == KindEntry || l.kind == KindDecision {

@@ -72,9 +72,9 @@ func (i Inquiry) checkAnsweredBy(c *Completeness) error {
 	case c == nil:
 		return invalid("incomplete", "it is not a proof of completeness, so it does not show that nothing was left out")
 	case len(c.Questions) != 1 || c.Questions[0] != i.Question:
-		return invalid("incomplete", "it answers %.300s, and not exactly %s", fmt.Sprint(c.Questions), i.Question)
+		return invalid("other-question", "it answers %.300s, and not exactly %s", fmt.Sprint(c.Questions), i.Question)
 	case !c.From.Equal(i.From) || !i.To.IsZero() && !c.To.Equal(i.To):
-		return invalid("incomplete", "it covers another period, from %s until before %s",
+		return invalid("other-question", "it covers another period, from %s until before %s",
 			c.From.Format(InstantLayout), c.To.Format(InstantLayout))
 	}
 	return nil

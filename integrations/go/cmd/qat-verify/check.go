@@ -50,10 +50,17 @@ func (a *arguments) verify(path string, stdin io.Reader, options verify.Options)
 		return nil, untrusted("the proof is consistent, but its policy is not trusted")
 	case trusted != "" && cameWith(path, trusted):
 		return nil, untrusted(trusted + " is not trusted, because it is in the directory of the proof")
-	case a.event != "":
-		return result, keepEvent(result, a.event)
+	case a.event != "" && len(a.shownEntries(result)) == 0:
+		return nil, failure{exit: exitInvalid, code: "not-found", message: fmt.Sprintf("the proof has no event with the id %q", a.event)}
 	}
 	return result, nil
+}
+
+// shownEntries returns the entries to print: those with the event of --event, and not the epoch leaf behind a list.
+func (a *arguments) shownEntries(result *verify.Result) []verify.Entry {
+	return slices.DeleteFunc(slices.Clone(result.Entries), func(entry verify.Entry) bool {
+		return a.event != "" && len(a.shownEvents(entry)) == 0 || result.Completeness != nil && entry.Kind == verify.KindEpoch
+	})
 }
 
 func open(path string, stdin io.Reader) (*verify.Proof, error) {
@@ -65,7 +72,7 @@ func open(path string, stdin io.Reader) (*verify.Proof, error) {
 
 func untrusted(why string) error {
 	return failure{exit: exitUndecided, code: "no-trusted-policy", message: "nothing is verified: " + why +
-		". Anybody can create such a proof. Get the ledger's trust policy from somebody you trust, and give it with --policy"}
+		". Anybody can create such a proof. Give a --policy from somebody you trust, or a --checkpoint that you have saved"}
 }
 
 // cameWith reports whether a file is in the directory of a proof, or is a link to the policy there.
@@ -88,17 +95,6 @@ func cameWith(proof, file string) bool {
 		}
 	}
 	return false
-}
-
-// keepEvent drops the entries without the event.
-func keepEvent(result *verify.Result, id string) error {
-	result.Entries = slices.DeleteFunc(result.Entries, func(entry verify.Entry) bool {
-		return !slices.ContainsFunc(entry.Events, func(event verify.Event) bool { return event.ID == id })
-	})
-	if len(result.Entries) == 0 {
-		return failure{exit: exitInvalid, code: "not-found", message: fmt.Sprintf("the proof is valid, but has no event with the id %q", id)}
-	}
-	return nil
 }
 
 // shownEvents returns the events of an entry that --event selects.

@@ -37,12 +37,7 @@ func (r jsonReporter) failed(input string, f failure) {
 
 func (r jsonReporter) verified(input string, result *verify.Result, a *arguments) error {
 	tree := result.Checkpoint
-	if c := result.Completeness; c != nil {
-		if err := r.print(object{"input": input, "ok": true, "origin": tree.Origin, "complete": completenessJSON(c)}); err != nil {
-			return err
-		}
-	}
-	for _, entry := range result.Entries {
+	for _, entry := range a.shownEntries(result) {
 		line := object{
 			"input": input, "ok": true, "origin": tree.Origin, "size": tree.Size, "root": tree.Root,
 			"index": entry.Index, "entry": entryJSON(entry, a.shownEvents(entry)), "cosigners": []object{}, "witnesses": []object{},
@@ -59,6 +54,9 @@ func (r jsonReporter) verified(input string, result *verify.Result, a *arguments
 		if err := r.print(line); err != nil {
 			return err
 		}
+	}
+	if c := result.Completeness; c != nil {
+		return r.print(object{"input": input, "ok": true, "origin": tree.Origin, "complete": completenessJSON(c)})
 	}
 	return nil
 }
@@ -106,9 +104,10 @@ func changesJSON(changes []verify.Change) []object {
 func completenessJSON(c *verify.Completeness) object {
 	list := make([]object, len(c.List))
 	for i, listed := range c.List {
-		list[i] = object{"index": listed.Index, "time": listed.Time.Format(verify.InstantLayout), "shown": listed.Shown}
+		list[i] = object{"index": listed.Index, "recorded": listed.Time.Format(verify.InstantLayout)}
 	}
 	return object{
-		"questions": c.Questions, "from": c.From.Format(verify.InstantLayout), "to": c.To.Format(verify.InstantLayout), "list": list,
+		"questions": c.Questions, "from": c.From.Format(verify.InstantLayout), "to": lastInstant(c),
+		"list": list, "notShown": append([]uint64{}, c.NotShown()...),
 	}
 }

@@ -23,9 +23,6 @@ const (
 	exitNotShown  = 8
 )
 
-// severity orders the exit codes of several proofs, of which the last in this list is returned.
-var severity = []int{exitVerified, exitNotShown, exitFile, exitUndecided, exitInvalid}
-
 //go:embed usage.txt
 var usage string
 
@@ -73,7 +70,8 @@ func run(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 		} else if a.inquiry != nil && len(result.Completeness.NotShown()) > 0 {
 			exit = exitNotShown
 		}
-		if slices.Index(severity, exit) > slices.Index(severity, worst) {
+		// A false proof outweighs all else. Otherwise the first failure counts.
+		if exit == exitInvalid || worst == exitVerified || worst == exitNotShown && exit != exitVerified {
 			worst = exit
 		}
 	}

@@ -74,8 +74,8 @@ func (r textReporter) verified(input string, result *verify.Result, a *arguments
 	}
 	t.row()
 	t.row("The proof does not show that the content of an event is true.")
-	if result.Completeness == nil && len(result.Entries) > 1 {
-		t.row("It is not a proof of completeness: the ledger may have other entries like these.")
+	if result.Completeness != nil && a.inquiry == nil {
+		t.row("Its sender chose the question and the period. To check them, give yours: see qat-verify --help.")
 	}
 	if len(a.paths) > 1 {
 		t.row()
@@ -87,9 +87,9 @@ func headline(result *verify.Result) string {
 	c := result.Completeness
 	switch {
 	case c != nil && len(c.NotShown()) > 0:
-		return fmt.Sprintf("COMPLETE LIST of %s, %d not shown", entryCount(len(c.List)), len(c.NotShown()))
+		return fmt.Sprintf("VERIFIED: the list of %s is complete, but the proof does not show %d", entryCount(len(c.List)), len(c.NotShown()))
 	case c != nil:
-		return "VERIFIED COMPLETE: " + entryCount(len(c.List))
+		return fmt.Sprintf("VERIFIED: the list of %s is complete", entryCount(len(c.List)))
 	case len(result.Entries) > 1:
 		return "VERIFIED " + entryCount(len(result.Entries))
 	}
@@ -107,7 +107,12 @@ func (t table) completeness(c *verify.Completeness) {
 	for _, question := range c.Questions {
 		t.row("Question", question)
 	}
-	t.row("Period", fmt.Sprintf("from %s until before %s", c.From.Format(verify.InstantLayout), c.To.Format(verify.InstantLayout)))
+	t.row("Period", fmt.Sprintf("from %s through %s", c.From.Format(verify.InstantLayout), lastInstant(c)))
+}
+
+// lastInstant returns the end of the period as --to takes it.
+func lastInstant(c *verify.Completeness) string {
+	return c.To.Add(-time.Millisecond).Format(verify.InstantLayout)
 }
 
 func (t table) trust(result *verify.Result, a *arguments) {
@@ -181,7 +186,7 @@ func (t table) payload(payload []byte) {
 func (t table) entries(result *verify.Result, a *arguments) {
 	t.row()
 	t.row("INDEX", "RECORDED", "WITHIN", "SUBMITTER", "EVENT")
-	for _, entry := range result.Entries {
+	for _, entry := range a.shownEntries(result) {
 		submitter := "-"
 		if entry.Submitter != nil {
 			submitter = entry.Submitter.Name
