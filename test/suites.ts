@@ -192,6 +192,13 @@ export const SUITES: readonly Suite[] = [
     seconds: 120,
   },
   {
+    name: 'go',
+    tests: long('go'),
+    paths: ['integrations/go/**', 'docs/guides/go.md', 'node/cli/commands/verify.ts'],
+    programs: ['go'],
+    seconds: 150,
+  },
+  {
     name: 'install',
     tests: ['test/package/install.long.test.ts'],
     paths: [...PACKAGING, 'docs/getting-started/install.md'],

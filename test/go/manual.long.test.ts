@@ -108,7 +108,7 @@ describe('Go with a real node', function () {
       [1, 'set.html --policy policy --source /ci/web'],
       [1, 'one --policy policy --event other'],
       [1, 'one --checkpoint forked'],
-      [1, 'missing false one --policy policy'],
+      [1, 'one false missing --policy policy'],
       [5, 'missing one'],
       [6, 'one missing --policy one/policy'],
       [6, 'complete.html --checkpoint saved'],

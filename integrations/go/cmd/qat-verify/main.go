@@ -56,7 +56,7 @@ func run(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 		report.failed("", f)
 		return f.exit
 	}
-	worst := exitVerified
+	status := exitVerified
 	for _, path := range a.paths {
 		exit := exitVerified
 		result, err := a.verify(path, stdin, options)
@@ -70,12 +70,12 @@ func run(args []string, stdin io.Reader, stdout, stderr io.Writer) int {
 		} else if a.inquiry != nil && len(result.Completeness.NotShown()) > 0 {
 			exit = exitNotShown
 		}
-		// A false proof outweighs all else. Otherwise the first failure counts.
-		if exit == exitInvalid || worst == exitVerified || worst == exitNotShown && exit != exitVerified {
-			worst = exit
+		// The first failure counts, as in "qat verify".
+		if status == exitVerified || status == exitNotShown && exit != exitVerified {
+			status = exit
 		}
 	}
-	return worst
+	return status
 }
 
 // failure has the exit code and the error code that "qat verify" gives for the same cause.
