@@ -61,6 +61,14 @@ describe('qat privacy retention', function () {
     match((await retention('status')).stdout, /^Everything is kept forever\.\n\nPruned here +0 entries/)
   })
 
+  it('keeps the rows of epochs on request', async () => {
+    const set = await decide('set', '--days', '30', '--keep-rows')
+    match(set.stderr, /hashed subjects stay on the nodes/)
+    await cluster.settled()
+    equal((await cluster.call('delta', 'retention.status')).keepRows, true)
+    match((await retention('status')).stdout, /hashed subjects stay on the nodes/)
+  })
+
   it('refuses rules that nobody can mean', async () => {
     await writeFile(join(cluster.dir, 'rules.json'), '[{"sources":["*"],"types":["*"],"days":0}]')
     match((await decide('set', join(cluster.dir, 'rules.json'))).stderr, /"days" is a number from 1 to 36500/)

@@ -1,5 +1,7 @@
 /** Real nodes prune old entries from their disks. Proofs from before, audits and checks still hold. */
+
 import { deepEqual, equal, match, ok, rejects } from 'node:assert/strict'
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { EntryView } from '../../node/api/results.ts'
 import { connect } from '../../node/client/index.ts'
@@ -14,6 +16,7 @@ import {
   type TestCluster,
   until,
 } from '../support/cluster.ts'
+import { MovedClock } from '../support/moved-clock.ts'
 
 const DAY_MS = 86_400_000
 const ENTRIES = 800
@@ -57,13 +60,22 @@ describe('a ledger whose admins let old entries go', function () {
       join(cluster.dir, 'policy'),
       '--yes',
     ]
-    const decided = await qat(['retention', 'set', '--days', '1', ...key, ...rpc])
+    // The nodes have closed the day, so their newest certificate has the new time.
+    const clock = new MovedClock(join(cluster.dir, 'clock'))
+    await clock.setAhead(2 * DAY_MS)
+    const later = { nodeArgs: clock.nodeArgs }
+    const decided = await qat(['retention', 'set', '--days', '1', ...key, ...rpc], later)
     equal(decided.code, 0, decided.stderr)
     const stateOf = (name: string) => cluster.call<RetentionView>(name, 'retention.status')
     for (const name of cluster.names) await until(async () => (await stateOf(name)).lastRound !== undefined)
     const { entries, bytes, minimumIndex } = await stateOf('alpha')
     ok(entries > ENTRIES / 4 && bytes > 4_000 * entries, `${entries} entries with ${bytes} bytes are pruned`)
     ok(minimumIndex >= 512)
+    const period = { from: '2020-01-01T00:00:00Z', to: new Date(Date.now()).toISOString() }
+    const { gone } = await cluster.call('alpha', 'entry.complete', { questions: [{ type: '*' }], ...period })
+    ok(gone.length > 0)
+    for (const { number } of gone)
+      equal(existsSync(join(cluster.folder('alpha'), 'epochs', `${number}.rows`)), false)
 
     await rejects(cluster.call('alpha', 'entry.get', { id: old }), { code: 'pruned' })
     equal((await qat(['verify', proof, '--policy', policy])).code, 0)
@@ -78,7 +90,7 @@ describe('a ledger whose admins let old entries go', function () {
     equal(again.id, old)
     await cluster.call('alpha', 'event.submit', { event: event(), wait: 'final' })
 
-    const audited = await qat(['audit', ...rpc, '--policy', policy])
+    const audited = await qat(['audit', ...rpc, '--policy', policy], later)
     match(audited.stdout, /^VERIFIED.*\nPruned +\d+ entries/s)
     await cluster.stop('delta')
     const checked = await qat(['fsck', cluster.folder('delta'), '--json'])
