@@ -23,14 +23,19 @@ export interface Expected {
   verdict: Verdict
   code?: string
   entries?: ProvenEntry[]
+  /** The indexes that a valid proof of completeness lists. */
+  listed?: number[]
 }
 
 export interface Proof {
   /** The files of a directory, or the bytes of a single file. */
   content: Files | Uint8Array
   policy?: Uint8Array | string
+  /** A saved checkpoint, in place of the policy. */
+  checkpoint?: Uint8Array | string
   /** What the proof shows if it is valid. */
   entries: ProvenEntry[]
+  listed?: number[]
   keys?: object[]
   now?: number
 }
@@ -44,13 +49,19 @@ export interface ListedCase extends Expected {
   name: string
   proof: string
   policy?: string
+  checkpoint?: string
   keys?: string
   now: number
 }
 
 const refused =
   (verdict: Verdict) =>
-  (name: string, { entries: _, ...proof }: Proof, code?: string): Case => ({ name, ...proof, verdict, code })
+  (name: string, { entries: _entries, listed: _listed, ...proof }: Proof, code?: string): Case => ({
+    name,
+    ...proof,
+    verdict,
+    code,
+  })
 
 export const valid = (name: string, proof: Proof): Case => ({ name, ...proof, verdict: 'valid' })
 export const invalid = refused('invalid')

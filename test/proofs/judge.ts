@@ -23,17 +23,21 @@ export const parseAnswers = (lines: string): Answer[] =>
 
 const REJECTIONS = ['invalid', 'malformed', 'undecided']
 
-function isRight(expected: Expected, { verdict, code, entries, message }: Answer): boolean {
+/** What a valid proof shows; empty for any rejection. */
+export const shown = ({ entries, listed }: Partial<Expected>) =>
+  entries ? canonical({ entries, listed }) : ''
+
+function isRight(expected: Expected, answer: Answer): boolean {
+  const { verdict, code, message } = answer
   if (verdict !== 'valid' && !(REJECTIONS.includes(verdict) && message)) return false
   if (expected.verdict === 'same') return true
   if (expected.verdict === 'rejected') return verdict !== 'valid'
-  if (expected.verdict === 'valid')
-    return verdict === 'valid' && canonical(entries) === canonical(expected.entries)
+  if (expected.verdict === 'valid') return verdict === 'valid' && shown(answer) === shown(expected)
   return verdict === expected.verdict && (expected.code === undefined || code === expected.code)
 }
 
-export const described = ({ verdict, code, entries, message }: Partial<Answer> = {}) =>
-  [verdict ?? 'no answer', code, entries && canonical(entries), message].filter(Boolean).join(' ')
+export const described = ({ verdict, code, message, ...rest }: Partial<Answer> = {}) =>
+  [verdict ?? 'no answer', code, shown(rest), message].filter(Boolean).join(' ')
 
 /** One line for each wrong answer. */
 export function mistakes(cases: ListedCase[], answers: Answer[]): string[] {

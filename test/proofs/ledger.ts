@@ -33,6 +33,8 @@ export const PATH = 'entry.tlog-proof'
 export const RECORDS = 'entry.records.json'
 export const UPDATES = 'policy-updates'
 export const SET = 'proofs.json'
+export const ANCHORS = 'anchors.json'
+export const COMPLETE = 'complete.json'
 
 export const admin = keyOf('admin')
 export const ci = keyOf('ci')

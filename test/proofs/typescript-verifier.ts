@@ -5,6 +5,7 @@
 import { join } from 'node:path'
 import { EXIT } from '../../node/cli/exit.ts'
 import { failureOf } from '../../node/cli/failure.ts'
+import { readKnowledge } from '../../node/cli/long-term-options.ts'
 import { readKeys } from '../../node/cli/member/submitter-keys.ts'
 import { readProof } from '../../node/client/proof-input.ts'
 import { verifyHanded } from '../../node/client/verify-file.ts'
@@ -15,24 +16,24 @@ const VERDICTS = { [EXIT.refused]: 'invalid', [EXIT.file]: 'malformed', [EXIT.un
 const directory = process.argv[2]!
 
 async function answer(listed: ListedCase) {
-  const [proof, policy, keysPath] = [listed.proof, listed.policy, listed.keys].map(
-    (path) => path && join(directory, path),
-  )
+  const paths = [listed.proof, listed.policy, listed.checkpoint, listed.keys]
+  const [proof, policy, checkpoint, keysPath] = paths.map((path) => path && join(directory, path))
   Date.now = () => listed.now
   try {
     const keys = keysPath === undefined ? undefined : await readKeys(keysPath)
-    const { leaves } = await verifyHanded(proof!, await readProof(proof!), { policy, keys, keysPath })
+    const trusting = { policy, checkpoint, keys, keysPath, knowledge: await readKnowledge({ checkpoint }) }
+    const { leaves, complete } = await verifyHanded(proof!, await readProof(proof!), trusting)
     const entries = leaves.map(({ proven }) => ({
       index: proven.index,
       id: proven.leafHash,
-      recordedBy: proven.recordedBy,
+      recordedBy: checkpoint ? undefined : proven.recordedBy,
       recordedAt: proven.recorded?.time,
       submitter: proven.submitter?.name,
     }))
-    return { verdict: 'valid', entries }
+    return { verdict: 'valid', entries, listed: complete?.list.map(({ index }) => index) }
   } catch (error) {
     const { exit, message, facts } = failureOf(error)
-    return { verdict: VERDICTS[exit] ?? 'crashed', code: facts.step, message }
+    return { verdict: VERDICTS[exit] ?? 'crashed', code: facts?.step, message }
   }
 }
 

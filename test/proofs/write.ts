@@ -3,6 +3,8 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { Case, ListedCase } from './case.ts'
 import { certificates } from './cases/certificates.ts'
+import { checkpoints } from './cases/checkpoints.ts'
+import { completeness } from './cases/completeness.ts'
 import { containers } from './cases/containers.ts'
 import { leaves } from './cases/leaves.ts'
 import { mutations } from './cases/mutations.ts'
@@ -25,6 +27,8 @@ export function writeSet(directory: string, seed = '1', count = 60): ListedCase[
     updates,
     sets,
     containers,
+    checkpoints,
+    completeness,
     mutations: () => mutations(seed, count),
   }
   mkdirSync(join(directory, 'trusted'), { recursive: true })
@@ -39,7 +43,7 @@ export function writeSet(directory: string, seed = '1', count = 60): ListedCase[
 function writeCase(
   directory: string,
   group: string,
-  { content, policy, keys, now = NOW, ...expected }: Case,
+  { content, policy, checkpoint, keys, now = NOW, ...expected }: Case,
 ): ListedCase {
   const name = `${group}/${expected.name.toLowerCase().replace(/[^a-z0-9]+/g, '-')}`
   const trusted = (text: Uint8Array | string | undefined) => {
@@ -62,6 +66,7 @@ function writeCase(
     name,
     proof,
     policy: trusted(policy),
+    checkpoint: trusted(checkpoint),
     keys: trusted(keys && JSON.stringify(keys)),
     now,
   }

@@ -1,5 +1,5 @@
 /** The tlog-proof and its certificate: sections 6 and 8, and steps 3 to 5, 8 and 9 of section 9. */
-import { type Case, edited, fileOf, invalid, malformed, undecided, valid, withFiles } from '../case.ts'
+import { type Case, edited, fileOf, invalid, malformed, same, undecided, valid, withFiles } from '../case.ts'
 import {
   ada,
   bob,
@@ -35,6 +35,11 @@ export function* certificates(): Generator<Case> {
     'lines by unknown keys',
     by([stranger(1), log, first, second, broken(tree.cosign(validator('cy', 'other')))]),
   )
+  yield valid(
+    'key name with a delete and a byte order mark',
+    by([log, first, second, stranger(1).replace('/', '\u007f\ufeff')]),
+  )
+  yield valid('same line twice', by([log, first, second, second]))
   yield valid('80 signature lines', by([log, first, second, ...strangers(77)]))
   yield malformed('81 signature lines', by([log, first, second, ...strangers(78)]))
   yield malformed('note over its limit', by([log, first, second, ...strangers(60, 3_400)]))
@@ -121,6 +126,9 @@ export function* certificates(): Generator<Case> {
   const text = (from: string | RegExp, to: string) => edited(good, PATH, from, to)
   const hash = `${base64(Buffer.alloc(32))}\n`
   yield valid('extra line', text('index', 'extra aGVsbG8=\nindex'))
+  yield same('empty extra line', text('index', 'extra \nindex'))
+  yield same('origin with a space', text(ORIGIN, 'a b'))
+  yield same('origin of 256 bytes', text(ORIGIN, 'a'.repeat(256)))
   yield valid('tree of one leaf', new Tree([entry()]).bundle({ index: 0 }))
   yield valid('last leaf of the tree', tree.bundle({ index: place.seal! }))
   yield invalid('another entry', withFiles(good, { [ENTRY]: entry({ id: 'other' }) }), 'bad-inclusion')
@@ -153,6 +161,8 @@ export function* certificates(): Generator<Case> {
     ['unknown line without a signature', /$/, '— other.example AAAAAA==\n'],
     ['key name with a plus', /$/, stranger(1).replace('/', '+')],
     ['key name with a no-break space', /$/, stranger(1).replace('/', '\u00a0')],
+    ['key name with a next line', /$/, stranger(1).replace('/', '\u0085')],
+    ['file over its limit', 'index', `extra ${'AAAA'.repeat(64_000)}\nindex`],
     ['key name with a control character', /$/, stranger(1).replace('/', '\u0001')],
     ['empty file', /.*/s, ''],
   ] as const)

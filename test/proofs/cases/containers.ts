@@ -1,7 +1,7 @@
 /** Directories, ZIP archives and HTML pages: section 9. */
 import { crc32, deflateRawSync } from 'node:zlib'
 import { type Case, type Files, fileOf, malformed, type Proof, replaced, valid, withFiles } from '../case.ts'
-import { ENTRY, entry, oneEntry, PATH, POLICY, SET, UPDATES } from '../ledger.ts'
+import { ANCHORS, COMPLETE, ENTRY, entry, oneEntry, PATH, POLICY, SET, UPDATES } from '../ledger.ts'
 import { base64, bytes, uint } from '../signing.ts'
 import { afterRotation, rotatedSet } from './updates.ts'
 
@@ -76,11 +76,15 @@ function listed(proof: Proof, more: Partial<Zipped> = {}, directory = ''): Zippe
 export const archived = (proof: Proof): Proof => ({ ...proof, content: zip(listed(proof, { method: 0 })) })
 
 export function paged(proof: Proof, more = {}): Proof {
-  const updates = (proof.content as Files)[UPDATES]
+  const files = proof.content as Files
+  const [updates, second] = [files[UPDATES], files[`${UPDATES}.2`]]
   const data = {
     proofs: JSON.parse(`${fileOf(proof, SET)}`),
     policy: POLICY,
     updates: updates && base64(updates),
+    moreUpdates: second && [base64(second)],
+    anchors: files[ANCHORS],
+    complete: files[COMPLETE] && JSON.parse(`${files[COMPLETE]}`),
     ...more,
   }
   const element = `<script type="application/json" id="proofs">${JSON.stringify(data)}</script>`
@@ -143,6 +147,13 @@ export function* containers(): Generator<Case> {
 
   const page = `${paged(set).content}`
   yield valid('page', paged(set))
+  const rotated = rotatedSet()
+  const continued = { [UPDATES]: uint(2, 0), [`${UPDATES}.2`]: fileOf(rotated, UPDATES) }
+  yield valid('page with two files of updates', paged(withFiles(rotated, continued)))
+  yield valid(
+    'page with a number in another spelling',
+    holding(replaced(page, '"entries":[7]', '"entries":[0.7e1]')),
+  )
   yield valid('page with updates', paged(rotatedSet()))
   yield valid(
     'page whose data is not canonical',

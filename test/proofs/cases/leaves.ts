@@ -1,5 +1,5 @@
 /** Leaves that a quorum has certified, although some break a rule of sections 1 to 5 or 7: step 6 of section 9. */
-import { type Case, invalid, malformed, replaced, valid } from '../case.ts'
+import { type Case, invalid, malformed, replaced, same, valid } from '../case.ts'
 import {
   ada,
   admin,
@@ -172,9 +172,40 @@ export function* leaves(): Generator<Case> {
     'decision without a ledger': own('decision', event()),
   }
 
-  const tree = new Tree([accepted, envelopes, payloads].flatMap(Object.values))
+  // The format does not spell these out.
+  const corners = {
+    'number below the range': withRaw('"data":1e-999'),
+    'extension minus zero': withRaw('"n":-0'),
+    'extension with a zero fraction': withRaw('"n":1.0'),
+    'extension with an exponent': withRaw('"n":1e2'),
+    'null under an invalid name': entry({ Team: null }),
+    'null data beside binary data': entry({ data: null, data_base64: 'AAE=' }),
+    'empty binary data': entry({ data: undefined, data_base64: '' }),
+    'year zero': entry({ time: '0000-02-29T00:00:00Z' }),
+    'year 99': entry({ time: '0099-01-01T00:00:00Z' }),
+    'time with a space': entry({ time: '2026-01-31 00:00:00Z' }),
+    'ledger that is a number': entry({ ledger: 1 }),
+    'subject with null as its name': statement({ subject: [{ name: null, digest: { a: 'b' } }] }),
+    'statement with a member __proto__': statement(JSON.parse('{"subject":[{"digest":{"__proto__":"b"}}]}')),
+    'key id with spare bits': text(ci.id, `${'A'.repeat(42)}B`),
+    'seal with a space in its ledger': seal({ ledger: 'a b' }),
+    'seal whose proposer is no name': seal({ proposer: 'A B' }),
+    'genesis with 16 cosigners': parameters({ cosigners: 16 }),
+    'genesis without cosigners': parameters({ cosigners: 0 }),
+    'genesis without members': parameters({ members: [] }),
+    'origin with a byte order mark': parameters({ ledger: 'a\ufeffb' }),
+    'origin with a scheme': parameters({ ledger: 'https://a.example' }),
+    'URL without a host': node({ url: 'https://' }),
+    'URL with a space': node({ url: 'https://a b' }),
+    'URL beyond ASCII': node({ url: 'https://é.example' }),
+    'address that is one slash': node({ addresses: ['/'] }),
+    'change with the protocol version zero': change({ rules: 0 }),
+  }
+
+  const tree = new Tree([accepted, envelopes, payloads, corners].flatMap(Object.values))
   let index = 0
   for (const name of Object.keys(accepted)) yield valid(name, tree.bundle({ index: index++ }))
   for (const name of Object.keys(envelopes)) yield malformed(name, tree.bundle({ index: index++ }))
   for (const name of Object.keys(payloads)) yield invalid(name, tree.bundle({ index: index++ }))
+  for (const name of Object.keys(corners)) yield same(name, tree.bundle({ index: index++ }))
 }

@@ -1,9 +1,12 @@
 /** Valid proofs with one seeded change of their bytes. */
 import { seededRandom } from '../../support/seeded-random.ts'
 import { type Case, fileOf, type Proof, rejected, same, withFiles } from '../case.ts'
+import { epochLedger } from '../epochs.ts'
 import {
+  ANCHORS,
   ada,
   bob,
+  COMPLETE,
   cy,
   ENTRY,
   hybrid,
@@ -12,14 +15,36 @@ import {
   policyOf,
   RECORDS,
   SET,
+  Tree,
   UPDATES,
   withWitnesses,
 } from '../ledger.ts'
-import { bytes } from '../signing.ts'
+import { base64, bytes, canonical } from '../signing.ts'
+import { anchoredProof } from './checkpoints.ts'
+import { completeProof } from './completeness.ts'
 import { archived, paged } from './containers.ts'
+import { statement } from './leaves.ts'
 import { afterRotation } from './updates.ts'
 
 const INSERTED = [...' \t\n\r\0"\\,:{}[]=+-/#0129aAeE.é\u00a0\u2028']
+const VALUES = [
+  undefined,
+  null,
+  true,
+  0,
+  1,
+  -1,
+  1.5,
+  2 ** 31,
+  2 ** 53,
+  '',
+  'a',
+  'a b',
+  'x'.repeat(200),
+  [],
+  ['a'],
+  {},
+]
 
 export function* mutations(seed: string, count: number): Generator<Case> {
   const random = seededRandom(seed)
@@ -45,6 +70,40 @@ export function* mutations(seed: string, count: number): Generator<Case> {
     return mutated.equals(original) ? mutate(original) : mutated
   }
 
+  /** Replaces or removes one value somewhere in the JSON. */
+  function restructure(payload: Buffer): Buffer {
+    const root = JSON.parse(`${payload}`)
+    let parent = root
+    for (;;) {
+      const names = Object.keys(parent)
+      const name = names[below(names.length)]!
+      if (typeof parent[name] === 'object' && Object.keys(parent[name] ?? {}).length > 0 && below(3) > 0)
+        parent = parent[name]
+      else {
+        parent[name] = VALUES[below(VALUES.length)]
+        return bytes(canonical(root))
+      }
+    }
+  }
+
+  /** Hashes shield the readers of payloads from the other mutations, so these are certified after the change. */
+  function* payloads(): Generator<Case> {
+    const samples = [
+      ...epochLedger().tree.leaves,
+      statement(),
+      ...oneEntry({ validators: [hybrid(ada)] }).tree.leaves.slice(0, 3),
+    ]
+    const leaves = Array.from({ length: 5 * count }, () => {
+      const leaf = JSON.parse(`${samples[below(samples.length)]}`)
+      const payload = (below(2) ? mutate : restructure)(Buffer.from(leaf.payload, 'base64'))
+      return bytes(JSON.stringify({ ...leaf, payload: base64(payload) }))
+    })
+    for (let first = 0; first < leaves.length; first += 50) {
+      const tree = new Tree(leaves.slice(first, first + 50))
+      for (const index of tree.leaves.keys()) yield same(`payload ${first + index}`, tree.bundle({ index }))
+    }
+  }
+
   const { tree, place } = oneEntry()
   const [bundle, set] = [tree.bundle(place), tree.set([place])]
   const validators = [ada, bob, cy].map(hybrid)
@@ -52,7 +111,7 @@ export function* mutations(seed: string, count: number): Generator<Case> {
     ...tree.bundle(place, [...tree.lines(validators), tree.witness('one.example')]),
     policy: withWitnesses(policyOf(validators, 2), 1, 'one.example'),
   }
-  const rotated = afterRotation()
+  const [rotated, anchored] = [afterRotation(), anchoredProof()]
   const inFile = (proof: Proof, name: string) => () =>
     withFiles(proof, { [name]: mutate(fileOf(proof, name)) })
   const inPolicy = (proof: Proof) => () => ({ ...proof, policy: mutate(bytes(proof.policy!)) })
@@ -68,9 +127,14 @@ export function* mutations(seed: string, count: number): Generator<Case> {
     ['set', same, inFile(set, SET)],
     ['policy', same, inPolicy(rich)],
     ['policy with updates', same, inPolicy(rotated)],
+    ['anchors', rejected, inFile(anchored, ANCHORS)],
+    ['saved checkpoint', same, () => ({ ...anchored, checkpoint: mutate(bytes(anchored.checkpoint!)) })],
+    ['path with a saved checkpoint', same, inFile(anchored, PATH)],
+    ['completeness', same, inFile(completeProof(), COMPLETE)],
     ['archive', same, whole(archived(tree.bundle({ index: place.index })))],
     ['page', same, whole(paged(set))],
   ] as const
+  yield* payloads()
   for (const [name, verdict, make] of targets)
     for (let i = 0; i < count; i++) yield verdict(`${name} ${i}`, make())
 }

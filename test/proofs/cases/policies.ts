@@ -1,5 +1,15 @@
 /** Trust policies, outside witnesses and hybrid certificates: section 8. */
-import { type Case, invalid, malformed, rejected, replaced, undecided, valid, withFiles } from '../case.ts'
+import {
+  type Case,
+  invalid,
+  malformed,
+  rejected,
+  replaced,
+  same,
+  undecided,
+  valid,
+  withFiles,
+} from '../case.ts'
 import {
   ada,
   bob,
@@ -89,6 +99,30 @@ export function* policies(): Generator<Case> {
     'over its limit': under(/^/, '# padding\n'.repeat(52_429)),
   }))
     yield malformed(name, proof)
+  yield valid('saved with CR LF and a byte order mark', {
+    ...good,
+    policy: `\ufeff${POLICY.replaceAll('\n', '\r\n')}`,
+  })
+  yield valid('saved in UTF-16', { ...good, policy: Buffer.from(`\ufeff${POLICY}`, 'utf16le') })
+  yield valid('saved without the last newline', under(/\n$/, ''))
+  yield malformed(
+    'cut off within the name of its quorum',
+    under(/group .*/s, 'group g 1 ada\ngroup gg 2 bob cy\nquorum g'),
+  )
+  yield valid('wrong id of a key of another type', before('witness old old.example+00000000+BAAA'))
+  yield same('threshold with a leading zero', groups('group g 02 ada bob\nquorum g'))
+  yield same('key name of 256 bytes', before(`witness long ${verifierKey('a'.repeat(256), keyOf('other'))}`))
+  yield same('keyword as a name', groups('group any any ada\nquorum any'))
+  yield same(
+    'witness after the quorum',
+    under(/$/, `witness late ${verifierKey('late.example', keyOf('other'))}\n`),
+  )
+  const unsorted = [tree.log(ada, SIGNED + 5), tree.log(bob), tree.log(cy, SIGNED + 9)]
+  yield same('quorum none with several log lines', groups('quorum none', tree.bundle(place, unsorted)))
+  yield same(
+    'quorum none with lines in another order',
+    groups('quorum none', tree.bundle(place, unsorted.toReversed())),
+  )
   yield rejected('no log', under(/^log .*\n/gm, ''))
 }
 
@@ -157,6 +191,16 @@ export function* hybrids(): Generator<Case> {
   const scalar = BigInt(`0x${bytes(signature.subarray(-32)).reverse().toString('hex')}`)
   const unreduced = base64(signature.subarray(0, -32), uint(32, scalar + order).reverse())
   yield invalid('scalar that is not reduced', withBob(`${dash} ${name} ${unreduced}\n`), 'bad-signature')
+
+  yield same('Ed25519 line with the time zero', withBob(tree.cosignEd25519(b, 0)))
+  yield rejected('short Ed25519 line', withBob(`${dash} ${name} ${base64(signature.subarray(0, -1))}\n`))
+  // Under the neutral element as a key, this signature is valid for every message.
+  const neutral = bytes('\x01', Buffer.alloc(31))
+  const weak = {
+    ...b,
+    ed25519: { ...b.ed25519!, publicKey: neutral, sign: () => bytes(neutral, Buffer.alloc(32)) },
+  }
+  yield rejected('Ed25519 key of small order', by(tree.lines([a, weak]), policyOf([a, weak, c], 2)))
 
   const weakened = (from: string | RegExp, to: string) => replaced(policy, from, to)
   const onlyAda = [tree.log(a), tree.cosign(a), tree.cosignEd25519(a)]

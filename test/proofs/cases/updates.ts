@@ -133,6 +133,10 @@ export function* updates(): Generator<Case> {
   const [u1, u2, u3, u4] = many.updates as [Update, Update, Update, Update]
   yield valid('join, promotion, removal and lower quorum', many.by([dee]))
   yield valid('from the middle of the chain', many.by([dee], policyOf([ada, bob, cy, dee], 3, 2)))
+  const split = (number: number) =>
+    withFiles(carrying(many.by([dee]), u1, u2), { [`${UPDATES}.${number}`]: updatesFile(u3, u4) })
+  yield valid('chain in two files', split(2))
+  yield malformed('gap in the numbers of the files', split(3))
   yield undecided('removed validator', many.by([ada]), 'no-log-signature')
   yield undecided('learner', carrying(many.by([bob, dee]), u1), 'quorum-not-met')
   yield undecided('higher quorum', carrying(many.by([bob, dee]), u1, u2), 'quorum-not-met')
