@@ -386,6 +386,19 @@ export const SUITES: readonly Suite[] = [
     seconds: 385,
   },
   {
+    name: 'verifiers',
+    tests: long('proofs'),
+    paths: [
+      'src/**',
+      'integrations/{go,python}/**',
+      'node/client/{proof-input,verify-*}.ts',
+      'test/proofs/**',
+      'docs/guides/python.md',
+    ],
+    programs: ['go', 'python-cryptography'],
+    seconds: 60,
+  },
+  {
     name: 'webhooks',
     tests: long('webhooks'),
     paths: ['node/sources/{gateway,webhooks}/**'],

@@ -1,13 +1,18 @@
-"""Records quantum jobs, circuits and results in a Quantum Audit Trail.
+"""Records events in a Quantum Audit Trail, reads them, and verifies their proofs.
 
     import qat_audit as qat
+
+    receipt = qat.log("com.example.deployed", "web@1.2")
+    qat.verify(qat.prove(receipt.id), policy="policy")
+
+It also has hooks that record quantum jobs, circuits and results:
 
     sampler = qat.audit(SamplerV2())        # one line for each object that runs circuits, or for its class
     with qat.hybrid_job("h2-energy"):
         sampler.run([circuit]).result()
 
-Qiskit, Cirq, Amazon Braket, PennyLane and CUDA-Q are recorded. The program never waits for a node, and no failure of
-this package reaches it.
+Qiskit, Cirq, Amazon Braket, PennyLane and CUDA-Q are recorded. The hooks never wait for a node, and none of their
+failures reaches the program.
 """
 
 from __future__ import annotations
@@ -17,10 +22,50 @@ from types import ModuleType
 from typing import TypeVar
 
 from ._client import configure, flush
+from ._errors import (
+    InvalidProofError,
+    MalformedError,
+    MissingExtraError,
+    NodeError,
+    QatError,
+    UnconfirmedError,
+    UndecidedError,
+)
 from ._hooks import Job, audited, hybrid_job, never_raise
+from ._log import Receipt, log
+from ._proofs.questions import Question
+from ._proofs.results import Completeness, Verified, VerifiedEntry
+from ._read import Entry, prove, query
 from ._sender import Record
+from ._verify import Proof, verify
 
-__all__ = ["Job", "Record", "audit", "audited", "configure", "flush", "hybrid_job"]
+__all__ = [
+    "Completeness",
+    "Entry",
+    "InvalidProofError",
+    "Job",
+    "MalformedError",
+    "MissingExtraError",
+    "NodeError",
+    "Proof",
+    "QatError",
+    "Question",
+    "Receipt",
+    "Record",
+    "UnconfirmedError",
+    "UndecidedError",
+    "Verified",
+    "VerifiedEntry",
+    "audit",
+    "audited",
+    "configure",
+    "flush",
+    "hybrid_job",
+    "log",
+    "prove",
+    "query",
+    "verify",
+]
 
 T = TypeVar("T")
 

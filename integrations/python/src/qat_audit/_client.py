@@ -5,19 +5,15 @@ from __future__ import annotations
 import atexit
 import functools
 import os
-import platform
 import subprocess
 import sys
-import uuid
-from datetime import datetime, timezone
-from pathlib import Path
 from typing import Any, Callable
 
+from ._events import TYPE_PREFIX, new_event
 from ._secrets import for_log, without_secrets
 from ._sender import Complete, Record, Sender, log
+from ._settings import given, settings, spool_directory
 
-TYPE_PREFIX = "dev.quantum-audit-trail.quantum."
-_given: dict[str, Any] = {}
 _sender: Sender | None = None
 _source = ""
 #: What has to be recorded when the program ends.
@@ -35,21 +31,17 @@ def configure(
     source: a URI for the system that reports, such as "https://github.com/acme/chemistry".
     spool: a folder in which events wait while no node answers.
     """
-    global _given
-    _given = {"rpc": rpc, "token": token, "source": source, "spool": spool}
+    given.update(rpc=rpc, token=token, source=source, spool=spool)
     _open()
 
 
 def _open() -> Sender:
     global _sender, _source
-    env = os.environ
-    state = Path(env.get("XDG_STATE_HOME") or Path.home() / ".local/state") / "qat"
-    folder = Path(_given.get("spool") or env.get("QAT_SPOOL") or state) / "python"
     if _sender is not None:
         _sender.close()
-    address = _given.get("rpc") or env.get("QAT_RPC") or "http://127.0.0.1:8480"
-    _source = _given.get("source") or env.get("QAT_SOURCE") or f"//{platform.node() or 'localhost'}"
-    _sender = Sender(address, _given.get("token") or env.get("QAT_TOKEN"), folder)
+    current = settings()
+    _source = current.source
+    _sender = Sender(current.rpc, current.token, spool_directory())
     if "multiprocessing.util" in sys.modules:
         # Processes of this module do not call `atexit`.
         sys.modules["multiprocessing.util"].Finalize(None, _end, exitpriority=100)
@@ -89,12 +81,6 @@ def _git(*args: str) -> str | None:
         return None
 
 
-def time_text(seconds: float | None = None) -> str:
-    """RFC 3339. Without `seconds` since 1970, it is now."""
-    moment = datetime.now(timezone.utc) if seconds is None else datetime.fromtimestamp(seconds, timezone.utc)
-    return moment.isoformat(timespec="milliseconds").replace("+00:00", "Z")
-
-
 @functools.cache
 def _commit() -> str | None:
     return _git("rev-parse", "--verify", "HEAD")
@@ -120,20 +106,7 @@ def record(
     complete: adds to the event what takes time to compute. It runs in another thread.
     """
     sender = _sender or _open()
-    made = Record(
-        {
-            "specversion": "1.0",
-            "id": event_id or str(uuid.uuid4()),
-            "source": _source,
-            "type": f"{TYPE_PREFIX}{kind}.v1",
-            "subject": subject,
-            # Another run may record the same event again, at another time.
-            "filledin": "time",
-            "time": time_text(),
-            "datacontenttype": "application/json",
-            "data": data,
-        }
-    )
+    made = Record(new_event(_source, f"{TYPE_PREFIX}{kind}.v1", subject, data, event_id))
 
     def finish(event: dict[str, Any]) -> None:
         if complete is not None:

@@ -22,7 +22,7 @@ from pathlib import Path
 from typing import Any, Callable, Iterable, Iterator, Mapping, NamedTuple, Sequence, TypeVar, cast
 
 from . import _client
-from ._client import time_text
+from ._events import time_text
 from ._sender import Complete, Record, log
 from ._secrets import for_log, without_secrets
 from ._watch import watch

@@ -3,12 +3,17 @@
 from __future__ import annotations
 
 from html import escape
-from typing import TYPE_CHECKING
+from typing import Any, Protocol
 
-from ._client import TYPE_PREFIX
+from ._events import TYPE_PREFIX
 
-if TYPE_CHECKING:
-    from ._sender import Record
+
+class Shown(Protocol):
+    event: dict[str, Any]
+    status: str
+    entry: str | None
+    error: str | None
+
 
 #: What a status means. Only `qat verify` proves that an entry is in the ledger.
 _BADGES = {
@@ -20,7 +25,7 @@ _BADGES = {
 }
 
 
-def card(record: "Record") -> str:
+def card(record: Shown) -> str:
     color, meaning = _BADGES[record.status]
     event = record.event
     data = event.get("data", {})

@@ -14,21 +14,18 @@ import queue
 import sys
 import threading
 import time
-import urllib.error
-import urllib.request
 from pathlib import Path
 from typing import Any, Callable, Iterator, Union
 from weakref import WeakValueDictionary
 
+from ._notebook import card
+from ._rpc import ABOUT_THE_EVENT, TIMEOUT_S, RpcError, call
 from ._secrets import for_log
 
 log = logging.getLogger("qat_audit")
 
 Complete = Callable[[dict[str, Any]], None]
 
-_TIMEOUT_S = 10.0
-#: An answer has some hundred bytes for each event.
-_ANSWER_BYTES = 4_000_000
 #: Python gives the program its turn after as long. By default, each of its calls to a library could cost 5 ms.
 _SWITCH_S = 0.0001
 #: After a failure, events wait as long before they are sent again.
@@ -39,8 +36,6 @@ _KEEP_END_S, _SEND_END_S = 10.0, 1.5
 _AT_ONCE = 200
 #: Below this size, a call fits any node.
 _CALL_BYTES = 900_000
-#: The errors of a node that are about the event: refused, malformed, event-conflict, invalid-params, parse-error.
-_ABOUT_THE_EVENT = {-32001, -32002, -32006, -32602, -32700}
 
 
 class Record:
@@ -58,17 +53,7 @@ class Record:
         return f"<{self.event['type']} {self.event['subject']}: {self.status}>"
 
     def _repr_html_(self) -> str:
-        from ._notebook import card
-
         return card(self)
-
-
-class RpcError(Exception):
-    def __init__(self, error: dict[str, Any]) -> None:
-        super().__init__(error.get("message", "the node refused the call"))
-        facts = error.get("data")
-        too_large = isinstance(facts, dict) and facts.get("code") == "too-large"
-        self.is_about_the_event = error.get("code") in _ABOUT_THE_EVENT or too_large
 
 
 class Sender:
@@ -95,7 +80,7 @@ class Sender:
         """Returns at once. `complete` adds to the event what takes time to compute."""
         self._queue.put((record, complete))
 
-    def flush(self, timeout: float = _TIMEOUT_S) -> bool:
+    def flush(self, timeout: float = TIMEOUT_S) -> bool:
         """Waits until a node has all events. Returns whether it does."""
         end = time.monotonic() + timeout
         if not self._settle(timeout):
@@ -204,7 +189,8 @@ class Sender:
 
     def _send(self, events: dict[Path, dict[str, Any]]) -> None:
         try:
-            answers = self._call("event.submit", {"events": list(events.values()), "wait": "ordered"})["events"]
+            params = {"events": list(events.values()), "wait": "ordered"}
+            answers = call(self.rpc, self.token, "event.submit", params)["events"]
             if len(answers) != len(events):
                 raise RuntimeError("the node has answered something else than was asked")
         except RpcError as error:
@@ -215,7 +201,7 @@ class Sender:
                 for path, event in events.items():
                     self._send({path: event})
                 return
-            answers = [{"error": {"message": str(error), "code": min(_ABOUT_THE_EVENT)}}]
+            answers = [{"error": {"message": str(error), "code": min(ABOUT_THE_EVENT)}}]
         for (path, event), answer in zip(events.items(), answers):
             record = self._records.get(path.name) or Record(event)
             if "error" in answer:
@@ -233,51 +219,12 @@ class Sender:
                 raise RuntimeError("the node has not ordered them yet")
             path.unlink(missing_ok=True)
 
-    def _call(self, method: str, params: dict[str, Any]) -> Any:
-        body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": params}).encode()
-        headers = {"content-type": "application/json", "authorization": f"Bearer {self.token}"}
-        request = urllib.request.Request(f"{self.rpc.rstrip('/')}/rpc", body, headers)
-        try:
-            with _opener.open(request, timeout=_TIMEOUT_S) as response:
-                answer = json.loads(_read(response))
-        except urllib.error.HTTPError as error:
-            text = _read(error)
-            try:
-                answer = json.loads(text)
-            except ValueError:
-                # A proxy may answer instead of the node.
-                raise error from None
-        if "error" in answer:
-            raise RpcError(answer["error"])
-        return answer["result"]
-
     def _say(self, message: str) -> None:
         """Once, so that a loop does not fill the log."""
         message = for_log(message)
         if message not in self._said and len(self._said) < 10:
             self._said.add(message)
             log.warning("%s", message)
-
-
-class _NoRedirects(urllib.request.HTTPRedirectHandler):
-    """The token is for the node alone, and a redirected call would take it along."""
-
-    def redirect_request(self, *_: Any) -> None:
-        return None
-
-
-_opener = urllib.request.build_opener(_NoRedirects)
-
-
-def _read(response: Any) -> bytes:
-    """An answer of a bounded size, in a bounded time: a node may be broken, or hostile."""
-    end = time.monotonic() + _TIMEOUT_S
-    found = bytearray()
-    while part := response.read1(65_536):
-        found += part
-        if len(found) > _ANSWER_BYTES or time.monotonic() > end:
-            raise RuntimeError("the answer of the node has no end")
-    return bytes(found)
 
 
 def _private(path: str, flags: int) -> int:
