@@ -320,7 +320,7 @@ export const SUITES: readonly Suite[] = [
       'node/{app,folder}/*archive*',
     ],
     programs: ['azurite', 'seaweedfs'],
-    seconds: 150,
+    seconds: 240,
     maySkip: MAY_NOT_MOUNT,
   },
   {

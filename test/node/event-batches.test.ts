@@ -6,6 +6,7 @@ import { EventBatches, type SeatedEvent } from '../../node/ledger/intake/event-b
 import { stampEvent } from '../../node/ledger/intake/gateway.ts'
 import { compareEvents, type EntryVerdict, type Rejection } from '../../node/ledger/intake/verdict.ts'
 import { systemClock } from '../../node/platform/clock.ts'
+import { ArchiveError } from '../../node/store/archive/archive-error.ts'
 import type { Signer } from '../../src/crypto/suite.ts'
 import type { Entry } from '../../src/ledger/entry.ts'
 import { blankSigner, EVENT, LEDGER, submitterSigner, TIME } from '../ledger/fixture.ts'
@@ -17,6 +18,8 @@ const sender = (name: string): Sender => ({ name, known: true })
 /** A ledger that records what it admits at once, and a signer that waits for `sign`. */
 function gateway(sent: Record<string, number> = {}) {
   const entries: Entry[] = []
+  /** Entries that cannot be read. */
+  const archived = new Set<Entry>()
   const senders: string[] = []
   const waiting: (() => void)[] = []
   const signer: Signer = {
@@ -28,6 +31,7 @@ function gateway(sent: Record<string, number> = {}) {
   }
   const judge = async (entry: Entry): Promise<Rejection | undefined> => {
     const rival = entries.find(({ names }) => names.some((name) => entry.names.includes(name)))
+    if (rival && archived.has(rival)) throw new ArchiveError('The archive is down.')
     return rival && compareEvents(entry, rival)
   }
   const batches = new EventBatches({
@@ -54,6 +58,7 @@ function gateway(sent: Record<string, number> = {}) {
   return {
     batches,
     entries,
+    archived,
     senders,
     /** Signatures that are under way. */
     waiting,
@@ -84,6 +89,17 @@ async function placeOf(event: SeatedEvent): Promise<unknown> {
 }
 
 describe('events for the gateway', () => {
+  it('are recorded beside a repeated one whose entry is in an archive that is down', async () => {
+    const { add, sign, entries, archived } = gateway()
+    add({ id: 'old' })
+    await sign()
+    archived.add(entries[0])
+    const [repeated, fresh] = [add({ id: 'old' }), add({ id: 'new' })]
+    await sign()
+    await assert.rejects(repeated.seat, { code: 'archive-unavailable' })
+    assert.deepEqual(await (await fresh.seat).admission, { outcome: 'admitted' })
+  })
+
   it('are signed at once if they come alone, and together if they come during a signature', async () => {
     const { add, sign, entries } = gateway()
     const events = [add({ id: '1' })]
