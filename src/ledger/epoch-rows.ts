@@ -9,7 +9,7 @@ import type { Claim } from './event.ts'
 import { PAYLOAD_TYPES, WITH_EVENTS } from './payload-types.ts'
 
 /** The first byte of a key. */
-export const KEY_KINDS = { source: 1, type: 2, subject: 3, submitter: 4, payloadType: 5 } as const
+export const KEY_KINDS = { source: 1, type: 2, subject: 3, submitter: 4, payloadType: 5, file: 6 } as const
 export const ROW_KEY_BYTES_MAX = 2 + 2 * ATTRIBUTE_BYTES_MAX
 export const POSTING_BYTES = 10
 
@@ -23,7 +23,7 @@ export const KEYED_PAYLOAD_TYPES: readonly string[] = [
 /** What an epoch needs to know about a leaf. */
 export interface KeyedLeaf {
   readonly payloadType: string
-  readonly claims: readonly Pick<Claim, 'source' | 'type' | 'subject'>[]
+  readonly claims: readonly Pick<Claim, 'source' | 'type' | 'subject' | 'hasFile'>[]
   /** For a submitted entry: the name in the member record of its key, by the members before its block. */
   readonly submitter?: string | undefined
 }

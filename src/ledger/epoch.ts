@@ -86,6 +86,8 @@ export class OpenEpoch {
   readonly #subjects = new Map<string, Postings>()
   readonly #submitters = new Map<string, Postings>()
   readonly #payloadTypes = new Map<string, Postings>()
+  /** It has one row at most, under the empty name. */
+  readonly #files = new Map<string, Postings>()
 
   constructor(start: EpochStart) {
     this.start = start
@@ -139,7 +141,7 @@ export class OpenEpoch {
     }
     const claims = keyedClaims(leaf)
     this.#claims += claims.length
-    for (const { source, type, subject } of claims) {
+    for (const { source, type, subject, hasFile } of claims) {
       let types = this.#pairs.get(source)
       if (!types) {
         types = new Map()
@@ -147,6 +149,7 @@ export class OpenEpoch {
       }
       if (post(types, type, 1)) this.#keyBytes += 2 * (2 + utf8(source).length + utf8(type).length)
       if (post(this.#subjects, subject, 1)) this.#keyBytes += 1 + HASH_BYTES
+      if (hasFile && post(this.#files, '', 1)) this.#keyBytes += 1
     }
     const { submitter, payloadType } = leaf
     if (submitter !== undefined && post(this.#submitters, submitter, claims.length)) {
@@ -217,6 +220,9 @@ export class OpenEpoch {
     }
     for (const [type, numbers] of this.#payloadTypes) {
       yield { key: nameKey(KEY_KINDS.payloadType, type), postings: encodePostings(numbers) }
+    }
+    for (const numbers of this.#files.values()) {
+      yield { key: Uint8Array.of(KEY_KINDS.file), postings: encodePostings(numbers) }
     }
   }
 }

@@ -5,7 +5,7 @@
 import { fromBase64 } from '../bytes.ts'
 import { FormatError, RefusedError } from '../errors.ts'
 import { sameJson } from '../exact-json.ts'
-import { array, type Json, type JsonObject, object, parseJson, text } from '../json.ts'
+import { array, isObject, type Json, type JsonObject, object, parseJson, text } from '../json.ts'
 import { ATTRIBUTE_BYTES_MAX, BATCH_EVENTS_MAX, ENTRY_BYTES_MAX } from '../limits.ts'
 import { asGiven, filledIn } from './filled-in.ts'
 import { isJsonType, isMediaType } from './media-type.ts'
@@ -27,6 +27,8 @@ export interface Claim {
   readonly timeFilledIn?: true
   /** The ledger's origin, if the producer bound the event to one ledger (extension attribute `ledger`). */
   readonly ledger?: string
+  /** `describesFile` holds for its data. Only the index of an epoch needs it, so it is not enumerable. */
+  readonly hasFile?: true
 }
 
 const ENCODE = 'Percent-encode what is not allowed in a URI, such as spaces and ü.'
@@ -142,7 +144,7 @@ function readRecordedEvent(value: Json): Claim {
   }
   checkedText(event, 'datacontenttype')
   if (event.dataschema !== undefined) checkedText(event, 'dataschema')
-  return {
+  const claim = {
     id: checkedText(event, 'id'),
     source: checkedText(event, 'source'),
     type: checkedText(event, 'type'),
@@ -151,6 +153,17 @@ function readRecordedEvent(value: Json): Claim {
     ...(filledIn(event).includes('time') && { timeFilledIn: true as const }),
     ...(event.ledger === undefined ? {} : { ledger: checkedText(event, 'ledger') }),
   }
+  return withFile(claim, event.data)
+}
+
+/** Whether the data of an event, or a statement, describes a file, as that of `qat log --file` does. */
+export function describesFile(data: unknown): boolean {
+  const [own, custom] = isObject(data as Json) ? [data as JsonObject, (data as JsonObject).customData] : []
+  return isObject(own?.file) || (isObject(custom) && isObject(custom.file))
+}
+
+function withFile(claim: Claim, data: Json | undefined): Claim {
+  return describesFile(data) ? Object.defineProperty(claim, 'hasFile', { value: true }) : claim
 }
 
 /** An event that names its ledger, so that nobody can carry the decision into another one. */
@@ -206,7 +219,7 @@ function readStatement(value: Json): Claim[] {
     // The order of members depends on the writer and the engine, so sort the names.
     const [algorithm, digest] = digests.sort(([a], [b]) => (a < b ? -1 : 1))[0]!
     const name = subject.name === undefined ? `${algorithm}:${digest}` : attributeText(subject, 'name')
-    return { source: IN_TOTO_SOURCE, type, subject: name }
+    return withFile({ source: IN_TOTO_SOURCE, type, subject: name }, statement)
   })
 }
 

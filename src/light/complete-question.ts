@@ -1,7 +1,7 @@
 /** The questions that a proof of completeness answers, and the rows of an epoch that each of them needs. */
 import { fromUtf8 } from '../bytes.ts'
 import { FormatError } from '../errors.ts'
-import { fields, type Json, oneOf, text } from '../json.ts'
+import { fields, isObject, type Json, oneOf, text } from '../json.ts'
 import {
   KEY_KINDS,
   KEYED_PAYLOAD_TYPES,
@@ -26,6 +26,8 @@ export type Question = {
   readonly submitter?: string
   /** Of the admins' leaves: member records, membership changes or decisions. */
   readonly payloadType?: string
+  /** Entries with an event that describes a file. A node answers this, but `complete.json` cannot ask it. */
+  readonly file?: true
 }
 
 export const QUESTION_FIELDS = ['source', 'type', 'subject', 'submitter', 'payloadType'] as const
@@ -38,11 +40,17 @@ export function questionFromJson(value: Json | undefined): Question {
   if (names.length === 0) {
     throw new FormatError('missing-field', `A question needs one of: ${QUESTION_FIELDS.join(', ')}.`)
   }
-  const read = (name: keyof Question): string =>
+  const read = (name: (typeof QUESTION_FIELDS)[number]): string =>
     name === 'payloadType'
       ? oneOf(given[name], '"payloadType"', KEYED_PAYLOAD_TYPES)
       : text(given[name], `"${name}"`, name === 'submitter' ? MEMBER_NAME_BYTES_MAX : ATTRIBUTE_BYTES_MAX)
   return Object.fromEntries(names.map((name) => [name, read(name)]))
+}
+
+/** A question to a node. Throws FormatError. */
+export function queryFromJson(value: Json | undefined): Question {
+  const isOfFiles = isObject(value) && value.file === true && Object.keys(value).length === 1
+  return isOfFiles ? { file: true } : questionFromJson(value)
 }
 
 export function sameQuestion(a: Question, b: Question): boolean {
@@ -79,7 +87,7 @@ export interface Lookup {
   readonly countIn: (leaf: KeyedLeaf) => number
 }
 
-export function lookupsOf({ source, type, subject, submitter, payloadType }: Question): Lookup[] {
+export function lookupsOf({ source, type, subject, submitter, payloadType, file }: Question): Lookup[] {
   const lookups: Lookup[] = []
   const exact = (prefix: Uint8Array, countIn: Lookup['countIn']): void => {
     lookups.push({ prefix, accepts: (key) => key.length === prefix.length, countIn })
@@ -93,6 +101,9 @@ export function lookupsOf({ source, type, subject, submitter, payloadType }: Que
   }
   if (payloadType !== undefined) {
     exact(nameKey(KEY_KINDS.payloadType, payloadType), (leaf) => Number(leaf.payloadType === payloadType))
+  }
+  if (file) {
+    exact(Uint8Array.of(KEY_KINDS.file), (leaf) => keyedClaims(leaf).filter(({ hasFile }) => hasFile).length)
   }
   return lookups
 }

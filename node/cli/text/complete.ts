@@ -125,6 +125,6 @@ export function questionArguments({ questions, from, to }: ProvenComplete): stri
   if (questions.length > 1 || question!.payloadType !== undefined) return ''
   const values = { ...question, ...(from > 0 && { from: formatInstant(from) }), to: formatInstant(to - 1) }
   return Object.entries(values)
-    .map(([name, value]) => ` --${name} ${shellWord(value)}`)
+    .map(([name, value]) => ` --${name} ${shellWord(String(value))}`)
     .join('')
 }

@@ -3,7 +3,7 @@ import { Type } from 'typebox'
 import { toBase64 } from '../../../src/bytes.ts'
 import type { JsonObject } from '../../../src/json.ts'
 import { TIMESTAMP_PATTERN } from '../../../src/ledger/timestamp.ts'
-import { QUESTIONS_MAX, questionFromJson } from '../../../src/light/complete-question.ts'
+import { QUESTIONS_MAX, queryFromJson } from '../../../src/light/complete-question.ts'
 import { rpcError } from '../../api/errors.ts'
 import { WAIT_MS_DEFAULT, WAIT_MS_MAX } from '../../api/limits.ts'
 import { Hash, Index, Time } from '../../api/results.ts'
@@ -38,10 +38,13 @@ export function completenessMethods({ prover, closer, rows }: Completeness): rea
       name: 'entry.complete',
       summary: 'Proves which entries of a period answer some questions, in pages of epochs.',
       params: s.params({
-        questions: objects('Each has one or more of source, type, subject, submitter and payloadType', {
-          minItems: 1,
-          maxItems: QUESTIONS_MAX,
-        }),
+        questions: objects(
+          'Each has one or more of source, type, subject, submitter and payloadType, or only file: true',
+          {
+            minItems: 1,
+            maxItems: QUESTIONS_MAX,
+          },
+        ),
         from: time('Recorded at this RFC 3339 time or later'),
         to: time('Recorded before this RFC 3339 time'),
         next: Optional(Type.Integer({ ...Index, description: 'The `next` of the previous page' })),
@@ -67,11 +70,7 @@ export function completenessMethods({ prover, closer, rows }: Completeness): rea
       handle(params, { onRead }) {
         const [from, to] = [msOf('from', params.from), msOf('to', params.to)]
         if (from >= to) throw rpcError('invalid-params', '"from" must be earlier than "to".')
-        return prover.page(
-          { questions: params.questions.map(questionFromJson), from, to },
-          params.next,
-          onRead,
-        )
+        return prover.page({ questions: params.questions.map(queryFromJson), from, to }, params.next, onRead)
       },
     }),
     method({
