@@ -1,5 +1,5 @@
 /**
- * Audits a whole ledger: every leaf, signature, seal and change of the members from genesis on, and the tree that the
+ * Audits a whole ledger: every leaf, signature, seal, epoch and change of the members from genesis on, and the tree that the
  * certificates sign. Blocks are inspected on all cores.
  */
 import { toHex } from '../../src/bytes.ts'
@@ -7,10 +7,11 @@ import type { SignatureSuite } from '../../src/crypto/suite.ts'
 import { errorCode, errorMessage, isSendersFault } from '../../src/errors.ts'
 import { type Genesis, readGenesis } from '../../src/ledger/genesis.ts'
 import type { Policy } from '../../src/notes/policy.ts'
-import type { Inspector } from '../store/block-inspector.ts'
+import type { Inspected, Inspector } from '../store/block-inspector.ts'
 import { ReadAhead } from '../store/read-ahead.ts'
 import { BlockStream } from './block-stream.ts'
 import { type CheckedChain, type Counts, type Finding, findingOf } from './checked-chain.ts'
+import type { EpochCounts } from './checked-epochs.ts'
 import { Comparison, notConfirmed } from './comparison.ts'
 import type { AuditSource } from './source.ts'
 import { checkPolicy } from './trusted.ts'
@@ -27,6 +28,8 @@ export interface AuditReport extends Counts {
   readonly until: string
   /** With a second source: how many leaves, from the first on, are the same in both. */
   readonly compared?: number
+  /** Absent if the ledger has no epoch leaf. */
+  readonly epochs?: EpochCounts
   readonly ok: boolean
   readonly findings: readonly Finding[]
 }
@@ -37,11 +40,14 @@ export interface AuditTask {
   readonly against?: AuditSource | undefined
   readonly policy: Policy
   readonly suite: SignatureSuite
+  /** Its inspections must have `content`. */
   readonly inspector: (genesis: Genesis) => Inspector
   /** Loads the chain that an earlier audit has verified, or begins a new one. */
   readonly begin: (genesis: Genesis) => Promise<CheckedChain>
   /** Called after each block with the hashes of its leaves. */
   readonly onBlock?: (chain: CheckedChain, leafHashes: readonly Uint8Array[]) => Promise<void>
+  /** Called with each block of the source that this run verifies. */
+  readonly onInspected?: (found: Inspected) => void
   readonly onProgress?: (done: number, total: number) => void
 }
 
@@ -62,7 +68,8 @@ export async function audit(task: AuditTask): Promise<AuditReport> {
   try {
     await comparison?.follow(chain)
     await readBlocks(source, chain, inspector, report, {
-      onBlock: async (hashes) => {
+      onBlock: async (hashes, found) => {
+        task.onInspected?.(found)
         await comparison?.follow(chain)
         await task.onBlock?.(chain, hashes)
       },
@@ -82,7 +89,7 @@ export async function audit(task: AuditTask): Promise<AuditReport> {
 
 interface ReadOptions {
   /** Called after each block with the hashes of its leaves. */
-  readonly onBlock?: (leafHashes: readonly Uint8Array[]) => Promise<void>
+  readonly onBlock?: (leafHashes: readonly Uint8Array[], found: Inspected) => Promise<void>
   readonly onProgress?: AuditTask['onProgress']
 }
 
@@ -127,7 +134,7 @@ async function readBlocks(
         ahead.restart(chain.walk.state)
       }
       blocks.drop(height)
-      await onBlock?.(hashes)
+      await onBlock?.(hashes, found)
       while (progress[0] && progress[0].height <= height) {
         const { done, total } = progress.shift()!
         onProgress?.(done, total)
@@ -166,7 +173,7 @@ function reportOf(
   problems: readonly Finding[],
   compared: number | undefined,
 ): AuditReport {
-  const { counts, walk, root } = chain
+  const { counts, walk, root, epochs } = chain
   const findings = [...chain.findings, ...problems]
   const { genesis, state } = walk
   return {
@@ -177,6 +184,7 @@ function reportOf(
     changes: chain.changes.length,
     until: new Date(state.time).toISOString(),
     ...(compared !== undefined && { compared }),
+    ...(epochs.counts && { epochs: epochs.counts }),
     ok: findings.length === 0,
     findings,
   }

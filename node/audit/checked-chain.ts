@@ -6,14 +6,17 @@ import { equalBytes, fromBase64, fromHex, toBase64, toHex } from '../../src/byte
 import type { SignatureSuite } from '../../src/crypto/suite.ts'
 import { errorMessage, isSendersFault, ProofError } from '../../src/errors.ts'
 import { decodeChange } from '../../src/ledger/change.ts'
+import { startsAfter } from '../../src/ledger/epoch-start.ts'
 import type { Genesis } from '../../src/ledger/genesis.ts'
 import { policyOf } from '../../src/ledger/membership.ts'
+import { EPOCH_RULES } from '../../src/ledger/rules.ts'
 import { Frontier } from '../../src/merkle/frontier.ts'
 import { verifyCertificate } from '../../src/notes/certificate.ts'
 import { parseCheckpoint } from '../../src/notes/checkpoint.ts'
 import { parseNote } from '../../src/notes/note.ts'
 import { type Inspected, inspectedGenesis, leafHashesIn, type Place } from '../store/block-inspector.ts'
 import { ChainWalk } from '../store/chain-walk.ts'
+import { CheckedEpochs, type SavedEpochs } from './checked-epochs.ts'
 import { LeafSet } from './leaf-set.ts'
 import { PrunedEntries, type SavedPruning } from './pruned-entries.ts'
 
@@ -55,6 +58,7 @@ export interface SavedChain {
   readonly counts: Counts
   /** Absent from audits of earlier releases. */
   readonly pruning?: SavedPruning
+  readonly epochs?: SavedEpochs
 }
 
 /** Findings beyond this number say nothing new. */
@@ -66,6 +70,7 @@ export class CheckedChain {
   readonly walk: ChainWalk
   readonly leaves: LeafSet
   readonly pruned: PrunedEntries
+  readonly epochs: CheckedEpochs
   readonly findings: Finding[] = []
   readonly changes: SavedChange[] = []
   readonly #suite: SignatureSuite
@@ -84,6 +89,7 @@ export class CheckedChain {
     this.walk = walk
     this.leaves = leaves
     this.pruned = new PrunedEntries(saved?.pruning)
+    this.epochs = saved ? CheckedEpochs.load(saved.epochs, saved.place) : CheckedEpochs.begin()
     this.#counts = saved?.counts ?? { blocks: 0, leaves: 0, signatures: 0, certificates: 0 }
     this.#notes = new Map(saved?.notes.map(({ size, note }) => [size, note]))
     this.#frontier = new Frontier(
@@ -130,6 +136,7 @@ export class CheckedChain {
       notes: [...this.#notes].map(([at, note]) => ({ size: at, note })),
       counts: this.#counts,
       pruning: this.pruned.save(),
+      epochs: this.epochs.save(),
     }
   }
 
@@ -184,7 +191,10 @@ export class CheckedChain {
     this.walk.resumeAfter(found.place, change)
     if (found.change) this.changes.push({ size: found.place.size, payload: toBase64(found.change) })
     if (found.unsigned !== undefined) this.report(found.unsigned, found.place.height)
-    return this.#append(found)
+    const hashes = await this.#append(found)
+    if (change?.rules === EPOCH_RULES)
+      this.epochs.activate(startsAfter(found.place.time, [this.pruned.save().days]))
+    return hashes
   }
 
   async #append(found: Inspected): Promise<Uint8Array[]> {
@@ -195,6 +205,7 @@ export class CheckedChain {
       if (!this.leaves.add(hash)) this.report(`Leaf ${found.firstIndex + i} is in the ledger twice.`, height)
     }
     this.pruned.take(found)
+    for (const problem of this.epochs.take(found)) this.report(problem, height)
     const pruned = (this.#counts.pruned ?? 0) + found.pruned
     this.#counts = {
       blocks: this.#counts.blocks + 1,

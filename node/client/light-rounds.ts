@@ -1,7 +1,10 @@
 /** The steps of a light client that follows several sources: where it begins, and the new entries of each round. */
 import { fromUtf8, toHex } from '../../src/bytes.ts'
 import { errorMessage, isSendersFault } from '../../src/errors.ts'
-import { decodeEnvelope, envelopeToJson } from '../../src/ledger/dsse.ts'
+import { decodeEnvelope, type Envelope, envelopeToJson } from '../../src/ledger/dsse.ts'
+import { breakInChain } from '../../src/ledger/epoch-chain.ts'
+import { decodeEpochPayload } from '../../src/ledger/epoch-record.ts'
+import { PAYLOAD_TYPES } from '../../src/ledger/payload-types.ts'
 import { type RecordedLeaf, readNewEntries } from '../../src/light/new-entries.ts'
 import type { TileSource } from '../../src/light/tile-source.ts'
 import type { Alert, Checked, WatchState } from '../../src/light/watch.ts'
@@ -23,7 +26,7 @@ type Source = { readonly name: string; readonly source: TileSource }
 
 interface Read {
   readonly state: LightState
-  /** About sources that could not send the entries. */
+  /** About sources that could not send the entries, and about epoch leaves that break their chain. */
   readonly alerts: readonly Alert[]
 }
 
@@ -34,10 +37,11 @@ interface Read {
 export async function readNew(
   sources: readonly Source[],
   before: LightState,
-  { state, steps }: Checked,
+  { state: checked, steps }: Checked,
   filter: EntryFilter,
   onEntry: (view: EntryView) => void,
 ): Promise<Read> {
+  let state: LightState = { ...checked, ...(before.epoch && { epoch: before.epoch }) }
   const [from, to] = [before.unread ?? treeOf(before)?.size, treeOf(state)]
   if (from === undefined || !to || to.size === from) return { state, alerts: [] }
   const alerts: Alert[] = []
@@ -46,7 +50,17 @@ export async function readNew(
     if ((steps.get(name)?.certificate.checkpoint.size ?? 0) < to.size) continue
     try {
       for await (const leaf of readNewEntries(source, next, to)) {
-        const view = viewOf(leaf)
+        const envelope = decodeEnvelope(leaf.bytes)
+        if (envelope.payloadType === PAYLOAD_TYPES.epoch) {
+          const { record } = decodeEpochPayload(envelope.payload)
+          const problem = state.epoch && breakInChain(state.epoch, record)
+          if (problem) {
+            const message = `${problem} See entry ${leaf.index}. Trust no proof of completeness until "qat audit" has checked the ledger.`
+            alerts.push({ kind: 'epoch-chain', source: name, message })
+          }
+          state = { ...state, epoch: record }
+        }
+        const view = viewOf(leaf, envelope)
         const claims = claimsOf(view.entry)
         if (claims.length > 0 && matchesFilter(claims, filter)) onEntry(view)
         next = leaf.index + 1
@@ -60,8 +74,8 @@ export async function readNew(
   return { state: { ...state, unread: next }, alerts }
 }
 
-function viewOf({ index, bytes }: RecordedLeaf): EntryView {
-  const entry = envelopeToJson(decodeEnvelope(bytes)) as EntryView['entry']
+function viewOf({ index, bytes }: RecordedLeaf, envelope: Envelope): EntryView {
+  const entry = envelopeToJson(envelope) as EntryView['entry']
   return { id: toHex(leafHash(bytes)), status: 'final', index, entry }
 }
 

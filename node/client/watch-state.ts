@@ -2,6 +2,7 @@
 import { readFile } from 'node:fs/promises'
 import { utf8 } from '../../src/bytes.ts'
 import type { JsonObject } from '../../src/json.ts'
+import type { EpochRecord } from '../../src/ledger/epoch-record.ts'
 import type { WatchState } from '../../src/light/watch.ts'
 import { createFile, replaceFile } from '../platform/durable-file.ts'
 import { isAbsent, reasonOf } from '../platform/files.ts'
@@ -12,6 +13,8 @@ const VERSION = 1
 export interface LightState extends WatchState {
   /** The index of the first new entry that no source has sent yet; absent if all were read. */
   readonly unread?: number
+  /** The record of the last epoch leaf that was read. */
+  readonly epoch?: EpochRecord
   /** Alerts as CloudEvents that the webhook has not taken yet, the oldest first. */
   readonly unsent?: readonly JsonObject[]
 }
@@ -29,12 +32,13 @@ export async function loadWatchState(path: string): Promise<LightState | undefin
     throw new OperationError('file', `${path} could not be read: ${reasonOf(cause)}.`, { path }, { cause })
   }
   try {
-    const { version, trusted, sizes, unread, unsent } = JSON.parse(text)
+    const { version, trusted, sizes, unread, epoch, unsent } = JSON.parse(text)
     if (version === VERSION && typeof trusted.policy === 'string' && typeof sizes === 'object') {
       return {
         trusted,
         sizes,
         ...(typeof unread === 'number' && { unread }),
+        ...(typeof epoch?.number === 'number' && { epoch }),
         ...(Array.isArray(unsent) && { unsent }),
       }
     }

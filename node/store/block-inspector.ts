@@ -10,10 +10,12 @@ import { decodeBlock } from '../../src/ledger/block.ts'
 import { type ChainState, checkBlock, genesisState } from '../../src/ledger/chain.ts'
 import { applyChange, decodeChange } from '../../src/ledger/change.ts'
 import { decodeEnvelope } from '../../src/ledger/dsse.ts'
-import { type SignatureCheck, verifyAll } from '../../src/ledger/entry.ts'
+import { type Entry, type SignatureCheck, verifyAll } from '../../src/ledger/entry.ts'
+import { decodeEpochPayload, type EpochRecord } from '../../src/ledger/epoch-record.ts'
+import type { KeyedLeaf } from '../../src/ledger/epoch-rows.ts'
 import type { Genesis } from '../../src/ledger/genesis.ts'
 import { decodeLeaves } from '../../src/ledger/hole.ts'
-import { PAYLOAD_TYPES } from '../../src/ledger/payload-types.ts'
+import { PAYLOAD_TYPES, SUBMITTED } from '../../src/ledger/payload-types.ts'
 import { leastRetentionDays } from '../../src/ledger/retention-decision.ts'
 import { decodeSeal } from '../../src/ledger/seal.ts'
 import { BLOCK_ENTRIES_MAX, HASH_BYTES } from '../../src/limits.ts'
@@ -53,6 +55,15 @@ export interface Inspected {
   readonly records?: PackedRecords
   /** Payload of the change of membership in the block, if it has one. */
   readonly change?: Uint8Array
+  /** What an audit needs in place of the records. */
+  readonly content?: BlockContent
+}
+
+export interface BlockContent {
+  /** All leaves before the seal. */
+  readonly leaves: readonly KeyedLeaf[]
+  /** The records of the block's epoch leaves. */
+  readonly epochs: readonly EpochRecord[]
 }
 
 /** Keys and values in turn, concatenated. */
@@ -121,6 +132,7 @@ export class BlockInspector implements Inspector {
         ...(this.#withRecords && {
           records: packRecords(height, derivedWrites({ block, entries }, factsOf(block, NO_ROOT))),
         }),
+        ...(!this.#withRecords && { content: contentOf(entries, this.#membership) }),
         // Copied, because the block's bytes do not go back to the calling thread.
         ...(change && { change: change.envelope.payload.slice() }),
       }
@@ -136,6 +148,24 @@ export class BlockInspector implements Inspector {
   }
 }
 
+function contentOf(entries: readonly Entry[], { submitterByKeyId }: ChainState['membership']): BlockContent {
+  return {
+    leaves: entries.map(({ envelope: { payloadType, signatures }, claims }) => ({
+      payloadType,
+      claims: claims.map(({ source, type, subject, hasFile }) => ({
+        source,
+        type,
+        subject,
+        ...(hasFile && { hasFile }),
+      })),
+      ...(SUBMITTED.includes(payloadType) && { submitter: submitterByKeyId.get(signatures[0]!.keyid)!.name }),
+    })),
+    epochs: entries.flatMap(({ envelope: { payloadType, payload } }) =>
+      payloadType === PAYLOAD_TYPES.epoch ? [decodeEpochPayload(payload).record] : [],
+    ),
+  }
+}
+
 /** The inspection of genesis, which is verified already. Genesis has no entries for the indexes. */
 export function inspectedGenesis({ block }: Genesis): Inspected {
   const { height, term, firstIndex, time } = block.seal
@@ -148,6 +178,12 @@ export function inspectedGenesis({ block }: Genesis): Inspected {
     place: { height, term, hash: block.id, size: block.leaves.length, time },
     leafHashes: joined(block.leafHashes),
     records: packRecords(height, derivedWrites({ block, entries: [] }, factsOf(block, NO_ROOT))),
+    content: {
+      leaves: block.leaves
+        .slice(0, -1)
+        .map((leaf) => ({ payloadType: decodeEnvelope(leaf).payloadType, claims: [] })),
+      epochs: [],
+    },
   }
 }
 

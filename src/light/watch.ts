@@ -31,6 +31,7 @@ export interface WatchState {
  * - `invalid`: a source sent something false or malformed.
  * - `stale`: the newest certificate of a source is older than the limit.
  * - `unreachable`: a source did not answer.
+ * - `epoch-chain`: an epoch leaf does not continue the chain of the earlier ones. Only a reader of the entries sees it.
  * - `members-changed`: the members of the ledger have changed, as its validators certified.
  */
 export type AlertKind =
@@ -40,6 +41,7 @@ export type AlertKind =
   | 'invalid'
   | 'stale'
   | 'unreachable'
+  | 'epoch-chain'
   | 'members-changed'
 
 export interface Alert {

@@ -70,7 +70,7 @@ describe('an audit', function () {
       source,
       policy: founding,
       suite: opensslSuite,
-      inspector: (genesis) => new BlockInspector(opensslSuite, genesis),
+      inspector: (genesis) => new BlockInspector(opensslSuite, genesis, false),
       begin: (genesis: Genesis) => CheckedChain.begin(opensslSuite, genesis),
       ...more,
     })

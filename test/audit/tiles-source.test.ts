@@ -53,7 +53,7 @@ describe('an audit from tiles', function () {
       against,
       policy,
       suite: opensslSuite,
-      inspector: (genesis) => new BlockInspector(opensslSuite, genesis),
+      inspector: (genesis) => new BlockInspector(opensslSuite, genesis, false),
       begin: (genesis) => saved?.begin(opensslSuite, genesis) ?? CheckedChain.begin(opensslSuite, genesis),
       ...(saved && {
         onBlock: async (checked, hashes) => {

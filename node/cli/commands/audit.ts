@@ -9,6 +9,7 @@ import { POLICY_BYTES_MAX } from '../../../src/limits.ts'
 import type { Policy } from '../../../src/notes/policy.ts'
 import { type AuditReport, audit } from '../../audit/audit.ts'
 import { CheckedChain } from '../../audit/checked-chain.ts'
+import { EntryList, type ListFilter } from '../../audit/entry-list.ts'
 import { SavedAudit } from '../../audit/saved-audit.ts'
 import type { AuditSource } from '../../audit/source.ts'
 import { backupSource, nodeSource } from '../../audit/sync-source.ts'
@@ -32,8 +33,10 @@ import { openSigner } from '../open-signer.ts'
 import { type GlobalOptions, rpcUnless, tokensOption } from '../options.ts'
 import { printJson, printText } from '../output.ts'
 import { createProgress } from '../progress.ts'
+import { listingText } from '../text/audit-list.ts'
+import { checkRange, fromMs, toMs } from '../time-options.ts'
 
-interface Options extends GlobalOptions {
+interface Options extends GlobalOptions, ListFilter {
   readonly rpc?: string
   readonly token?: readonly string[]
   readonly tiles?: string
@@ -52,10 +55,15 @@ Examples:
   qat audit --rpc http://10.0.0.7:8480 --token "$QAT_TOKEN" --policy policy \\
     --against https://mirror.example/payments --key auditor.key \\
     --out summary.json
+  qat audit --policy policy --subject web --from 2026-11 --to 2026-11
 
 The command verifies every entry, signature, block seal, checkpoint certificate
-and membership change since genesis. It trusts only the trust policy: get it
-from somebody you trust, or pin it (qat policy pin).
+and membership change since genesis, and recomputes the index of every epoch. It
+trusts only the trust policy: get it from somebody you trust, or pin it (qat
+policy pin).
+
+With --source, --type, --subject, --submitter, --from or --to, it also lists the
+matching events, and says whether any can be missing.
 
 --state saves the progress of the audit. A later run with the same file resumes
 there and verifies only what is new. Nothing after the first finding is saved,
@@ -68,7 +76,8 @@ many are identical. The second copy may lag, but it must be valid.
 --key and --out write a signed summary. Others verify it with
 "qat verify summary.json --keys auditor.jwk".
 
-The exit code is 0 if everything is valid, and 1 if there are findings.
+The exit code is 0 if everything is valid, and 1 if there are findings. It is 8
+if the ledger is valid, but pruned entries may be missing from the list.
 `
 
 const QUESTION_MS = 30_000
@@ -86,6 +95,12 @@ export function addAuditCommand(program: Command): void {
     .option('--state <file>', 'save progress in this file, and resume from it')
     .option('--key <file>', 'private key that signs the summary')
     .option('--out <file>', 'file for the signed summary')
+    .option('--source <pattern>', 'list events from this source; * matches any text')
+    .option('--type <pattern>', 'list events of this type')
+    .option('--subject <pattern>', 'list events about this subject')
+    .option('--submitter <name>', 'list events that this member signed')
+    .option('--from <time>', 'list events recorded from this time on; see "qat help times"', fromMs)
+    .option('--to <time>', 'list events recorded until this time; a day or month is included in full', toMs)
     .addHelpText('after', EXAMPLES)
     .action(async (_options, command: Command) => {
       const options = command.optsWithGlobals<Options>()
@@ -99,6 +114,7 @@ async function run(options: Options): Promise<void> {
   if ((key === undefined) !== (out === undefined)) {
     throw new OperationError('usage', 'A signed summary needs both --key and --out.')
   }
+  const list = listOf(options)
   const signer = key === undefined ? undefined : await openSigner(key)
   const places = [options.rpc ?? options.tiles, against].filter((place) => place !== undefined)
   const tokenOf = tokensOf(places, options.token)
@@ -125,14 +141,20 @@ async function run(options: Options): Promise<void> {
         return last
       },
       ...(saved && { onBlock: (chain, hashes) => saved.onBlock(chain, hashes) }),
+      onInspected: (found) => list?.take(found),
       onProgress: (done, total) => progress.update('Auditing', done, total, source.unit),
     })
     if (last) await saved?.save(last)
     progress.end()
     if (signer && out !== undefined) await write(out, await signSummary(report, signer, Date.now()))
-    if (json) printJson(report)
-    else printText(reportText(report, source.name, out))
+    const listing = list?.result(report)
+    if (json) printJson({ ...report, ...(listing && { list: listing }) })
+    else
+      printText(
+        reportText(report, source.name, out) + (listing ? `\n\n${listingText(listing, options)}` : ''),
+      )
     if (!report.ok) process.exitCode = EXIT.refused
+    else if (listing?.complete === false) process.exitCode = EXIT.notShown
   } catch (error) {
     // What the source sent is not even a ledger.
     if (!isSendersFault(error) || error instanceof OperationError) throw error
@@ -146,6 +168,17 @@ async function run(options: Options): Promise<void> {
     progress.end()
     await Promise.all([source.close(), second?.close(), threads?.close()])
   }
+}
+
+function listOf({ source, type, subject, submitter, from, to, state }: Options): EntryList | undefined {
+  const filter = { source, type, subject, submitter, from, to }
+  if (Object.values(filter).every((value) => value === undefined)) return undefined
+  if (state !== undefined) {
+    const message = 'A list needs all blocks, and --state skips those of earlier runs. Leave out --state.'
+    throw new OperationError('usage', message)
+  }
+  checkRange(from, to === undefined ? undefined : to - 1)
+  return new EntryList(filter)
 }
 
 async function sourceOf({ rpc, tiles, backup }: Options, tokenOf: TokenOf): Promise<AuditSource> {
@@ -206,6 +239,7 @@ function reportText(report: AuditReport, name: string, summary: string | undefin
     ['Pruned', report.pruned && `${counted(report.pruned, 'entry', 'entries')}, verified by hash only`],
     ['Certificates', certificates],
     ['Changes', counted(changes, 'membership change')],
+    ['Epochs', epochsText(report)],
     ['Until', until],
     ['Root', root],
     ['Compared', comparedText(report)],
@@ -214,6 +248,16 @@ function reportText(report: AuditReport, name: string, summary: string | undefin
   if (ok) return `VERIFIED: the whole ledger is valid.\n\n${facts}`
   const lines = findings.map(({ what }) => `  - ${printable(what)}`).join('\n')
   return `NOT VALID: ${counted(findings.length, 'finding')}.\n\n${facts}\n\n${lines}`
+}
+
+function epochsText({ epochs }: AuditReport): string | undefined {
+  if (!epochs) return undefined
+  const recomputed = `${epochs.recomputed.toLocaleString('en')} recomputed`
+  if (epochs.notRecomputed.length === 0) return recomputed
+  const numbers = epochs.notRecomputed.map(([first, last]) =>
+    first === last ? first : `${first} to ${last}`,
+  )
+  return `${recomputed}. Not recomputed, because entries of their day were pruned or not read: ${numbers.join(', ')}`
 }
 
 function comparedText({ compared, leaves, ok }: AuditReport): string | undefined {

@@ -51,11 +51,12 @@ policy pin).
 Alerts: split-view (two histories, with equivocation proofs against the
 validators that signed both), rollback, not-compared (a location lags, and no
 other one proved that its history is consistent), invalid, stale, unreachable,
-members-changed. --webhook sends each alert as a CloudEvent.
+epoch-chain, members-changed. --webhook sends each alert as a CloudEvent.
 
 With --source, --type, --subject or --entries, the command also reads all
 entries added since the last check, verifies that none is missing, and prints
-those that match. The first check prints none.
+those that match. The first check prints none. It raises epoch-chain if the
+number of an epoch repeats, or its record does not name the previous one.
 
 --state keeps the verified state between runs. Without it, each run starts from
 the trust policy and cannot detect a rollback since the last run.
