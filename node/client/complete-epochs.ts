@@ -30,28 +30,44 @@ export interface FetchedEpochs {
   readonly leaf: number | undefined
 }
 
-/** Throws OperationError `usage` if the epochs do not fit into one proof. */
-export async function fetchEpochs(call: Call, { questions, from, to }: Inquiry): Promise<FetchedEpochs> {
+/** The pages of the epochs of a period, each with the length of its JSON. */
+export async function* epochPages(
+  call: Call,
+  { questions, from, to }: Inquiry,
+): AsyncGenerator<FetchedEpochs & { readonly chars: number }> {
   const asked = { questions: [...questions], from: formatInstant(from), to: formatInstant(to) }
-  const epochs: EpochProof[] = []
-  const gone: EpochRecord[] = []
-  let [next, leaf]: (number | undefined)[] = []
-  for (let bytes = 0; ; ) {
+  for (let next: number | undefined; ; ) {
     const reply = await call('entry.complete', { ...asked, ...(next !== undefined && { next }) })
     const page = readReply(reply, pageOf)
-    bytes += JSON.stringify(reply).length
-    if (bytes > COMPLETE_BYTES_MAX) {
-      throw new OperationError('usage', 'The list is too long for one proof. Prove shorter periods.')
-    }
-    for (const epoch of page.epochs) epochs.push(epoch)
-    for (const record of page.gone) gone.push(record)
-    leaf = page.leaf ?? leaf
-    const { isActive, earliest, reach } = page
-    if (page.next === undefined) return { isActive, earliest, reach, epochs, gone, leaf }
+    yield { ...page, chars: JSON.stringify(reply).length }
+    if (page.next === undefined) return
     if (page.next <= (next ?? -1) || page.epochs.length + page.gone.length === 0) {
       throw new WrongAnswer('Its pages of epochs do not advance.')
     }
     next = page.next
+  }
+}
+
+/** Throws OperationError `usage` if the epochs do not fit into one proof. */
+export async function fetchEpochs(call: Call, inquiry: Inquiry): Promise<FetchedEpochs> {
+  const pages: FetchedEpochs[] = []
+  let chars = 0
+  for await (const page of epochPages(call, inquiry)) {
+    chars += page.chars
+    if (chars > COMPLETE_BYTES_MAX) {
+      throw new OperationError('usage', 'The list is too long for one proof. Prove shorter periods.')
+    }
+    pages.push(page)
+  }
+  const { isActive, earliest, reach } = pages.at(-1)!
+  const [epochs, gone] = [pages.flatMap((page) => page.epochs), pages.flatMap((page) => page.gone)]
+  return {
+    isActive,
+    earliest,
+    reach,
+    epochs,
+    gone,
+    leaf: pages.findLast(({ leaf }) => leaf !== undefined)?.leaf,
   }
 }
 

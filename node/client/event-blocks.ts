@@ -38,20 +38,29 @@ export const ADMINS = 'administrators of the ledger'
 
 /** The blocks must follow one another. Throws ProofError, RefusedError or FormatError if the log is not valid. */
 export async function* eventBlocks(log: OpenLog, range: EventRange): AsyncGenerator<EventBlock> {
-  const { suite, submitters, mayMatter } = range
+  const context = { ...range, ledger: log.ledger }
   for await (const { seal, hash, entries: signed } of signedBlocks(log, range)) {
     const entries: EventEntry[] = []
     for (const leaf of signed) {
-      const entry = mayMatter?.(leaf.envelope.payload) === false ? undefined : entryOf(leaf)
-      if (entry?.events.some(isAccusation)) {
-        const convicted = await convictedBy(leaf, suite, log.ledger, submitters.validators)
-        const events = entry.events.map((event) =>
-          isAccusation(event) ? accusation(event, convicted) : event,
-        )
-        entries.push({ ...entry, events })
-      } else if (entry) entries.push(entry)
+      if (range.mayMatter?.(leaf.envelope.payload) === false) continue
+      const entry = await eventEntry(leaf, context)
+      if (entry) entries.push(entry)
     }
     yield { seal, hash, entries }
+  }
+}
+
+/** `entryOf`, with accusations of validators checked. */
+export async function eventEntry(
+  leaf: SignedEntry,
+  { suite, submitters, ledger }: Pick<EventRange, 'suite' | 'submitters'> & { readonly ledger: string },
+): Promise<EventEntry | undefined> {
+  const entry = entryOf(leaf)
+  if (!entry?.events.some(isAccusation)) return entry
+  const convicted = await convictedBy(leaf, suite, ledger, submitters.validators)
+  return {
+    ...entry,
+    events: entry.events.map((event) => (isAccusation(event) ? accusation(event, convicted) : event)),
   }
 }
 
@@ -82,6 +91,13 @@ const OF_ADMINS = /^dev\.quantum-audit-trail\.(?:decision|member)\./
 
 /** What only nodes observe: alerts and answers to them, who read sensitive entries, and destroyed keys. */
 const OF_NODES = /^dev\.quantum-audit-trail\.(?:alert|retention|sensitive|vault)\./
+
+/** The types that an event may have when it is read, if its entry has this one. */
+export function typesAsRead(type: string): string[] {
+  if (type === EVIDENCE_EVENT_TYPE) return [type, `not proven: ${type}`]
+  if (OF_ADMINS.test(type)) return [type, `not by administrators: ${type}`]
+  return OF_NODES.test(type) ? [type, `not by a node: ${type}`] : [type]
+}
 
 /**
  * What others write in their names counts as nothing that they have done.
@@ -116,12 +132,17 @@ function accusation(event: AuditEvent, convicted: string | undefined): AuditEven
     : { ...event, subject: convicted }
 }
 
+/** The types under which membership changes appear. */
+export const MEMBERSHIP_TYPES = ['rules.changed', 'member.admitted', 'member.removed'].map(
+  (deed) => `dev.quantum-audit-trail.${deed}`,
+)
+
 /** The ledger's own record of who may write to it. The admins sign it. */
 function changeOfMembers(envelope: Signed): AuditEvent {
   const { ledger, what, rules } = decodeChange(envelope.payload)
-  const deed = rules !== undefined ? 'rules.changed' : 'put' in what ? 'member.admitted' : 'member.removed'
+  const [raised, admitted, removed] = MEMBERSHIP_TYPES as [string, string, string]
   return {
-    type: `dev.quantum-audit-trail.${deed}`,
+    type: rules !== undefined ? raised : 'put' in what ? admitted : removed,
     source: `//${ledger}`,
     subject:
       rules !== undefined

@@ -45,15 +45,17 @@ export async function* signedBlocks(log: OpenLog, range: BlockRange): AsyncGener
       })
     }
     previous = leafHash(block.at(-1)!.bytes)
-    const entries = block.slice(0, -1).map((leaf, i): SignedEntry => {
-      const { envelope } = leaf
-      const index = seal.firstIndex + i
-      const member = memberIn(envelope)
-      if (member) submitters.add(member)
-      if (!WITH_EVENTS.includes(envelope.payloadType)) return { ...leaf, index }
-      const { keyid } = envelope.signatures[0]!
-      return { ...leaf, index, submitter: submitters.nameOf(keyid) ?? `key ${keyid}` }
-    })
+    const entries = block.slice(0, -1).map((leaf, i) => signedEntry(leaf, seal.firstIndex + i, submitters))
     yield { seal, hash: previous, entries }
   }
+}
+
+/** @param submitters of all earlier leaves. A member that this leaf admits is added. */
+export function signedEntry(leaf: Leaf, index: number, submitters: Submitters): SignedEntry {
+  const { envelope } = leaf
+  const member = memberIn(envelope)
+  if (member) submitters.add(member)
+  if (!WITH_EVENTS.includes(envelope.payloadType)) return { ...leaf, index }
+  const { keyid } = envelope.signatures[0]!
+  return { ...leaf, index, submitter: submitters.nameOf(keyid) ?? `key ${keyid}` }
 }

@@ -4,6 +4,8 @@ import { COMMIT, isCommitLink } from './links.ts'
 export const SHORT_DIGITS = 12
 const SHORT_LINK = COMMIT.length + SHORT_DIGITS
 
+export const isAbbreviated = (link: string): boolean => link.length === SHORT_LINK && isCommitLink(link)
+
 /** The full commits that the ledger knows. An abbreviation stands for one only if no other begins the same way. */
 export class Commits {
   /** Null if several commits begin this way. */

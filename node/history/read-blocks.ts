@@ -8,6 +8,7 @@ import { sealOf } from '../../src/light/block-leaves.ts'
 import type { OpenLog } from '../../src/light/open-log.ts'
 import type { Declaration } from '../capture/declaration.ts'
 import { ADMINS, type EventEntry, eventBlocks } from '../client/event-blocks.ts'
+import type { AuditEvent } from '../client/reader-types.ts'
 import type { BlockRange } from '../client/signed-blocks.ts'
 import { type RecordedEvent, recordedEvent } from './recorded-event.ts'
 
@@ -24,12 +25,14 @@ interface ReadEntry {
   readonly events: readonly RecordedEvent[]
 }
 
-interface ReadingOptions extends BlockRange {
+export interface ReadingOptions extends BlockRange {
   readonly suite: SignatureSuite
   /** The events of these types get their `data`. By default none does, because it needs much memory. */
   readonly withData?: readonly string[] | undefined
   /** What the events of connectors and collectors are evidence of. */
   readonly declarations?: readonly Declaration[] | undefined
+  /** Only the events that pass it are returned. */
+  readonly only?: ((event: AuditEvent) => boolean) | undefined
 }
 
 /** Throws ProofError, RefusedError or FormatError if the log is not valid. */
@@ -79,11 +82,11 @@ export async function oldestSeal(log: OpenLog): Promise<Seal | undefined> {
 /** The events of an entry, and what each is evidence of. */
 export function recordedIn(
   { kind, index, submitter, events }: EventEntry,
-  block: { readonly seal: number; readonly recordedMs: number },
-  { withData = [], declarations }: Pick<ReadingOptions, 'withData' | 'declarations'>,
+  block: { readonly seal?: number; readonly recordedMs: number },
+  { withData = [], declarations, only }: Pick<ReadingOptions, 'withData' | 'declarations' | 'only'>,
 ): RecordedEvent[] {
   const place = { ...block, index, submitter }
-  return events.map((event) => {
+  return (only ? events.filter(only) : events).map((event) => {
     if (kind === 'statement') return recordedEvent(event, place)
     if (kind !== 'events') return recordedEvent({ actor: ADMINS, ...event }, place)
     const recorded = recordedEvent(event, place, declarations)

@@ -1,9 +1,15 @@
 /** Reads the events of a period from a log that is not trusted, and counts what the log has of it. */
-import { type LogToRead, openLog } from '../../src/light/open-log.ts'
+import { type LogToRead, type OpenLog, openLog } from '../../src/light/open-log.ts'
 import { CHECKPOINT_PATH, type ReadFile } from '../../src/light/tile-source.ts'
 import type { Declaration } from '../capture/declaration.ts'
+import type { BlockRange } from '../client/signed-blocks.ts'
+import { countEpochs } from './count-epochs.ts'
+import { EpochIndex, NoIndex } from './epoch-index.ts'
+import { LogCounter, type LogFacts } from './log-facts.ts'
 import { beginningAt, oldestSeal, readBlocks } from './read-blocks.ts'
+import { readSelected, type Selected } from './read-selected.ts'
 import type { RecordedEvent } from './recorded-event.ts'
+import { ABBREVIATED, type Narrowing, NO_NODE, needsAllEvents, slowNotice } from './selection.ts'
 
 /** What was read of the ledger. Times are in ms since 1970. */
 export interface Period {
@@ -12,7 +18,7 @@ export interface Period {
   readonly fromMs: number
   /** The first moment after the period. */
   readonly toMs: number
-  /** From some time before the period until some time after it, in the order of the ledger. */
+  /** From some time before the period until some time after it, in the order of the ledger. With `unread`, only the selected ones are sure to be here. */
   readonly events: readonly RecordedEvent[]
   /** When the ledger began. */
   readonly foundedMs: number
@@ -21,21 +27,15 @@ export interface Period {
   /** When the last block was sealed that was read. */
   readonly readToMs: number
   readonly log: LogFacts
-}
-
-/** The blocks that were sealed in the period. */
-export interface LogFacts {
-  readonly blocks: number
-  readonly firstBlock?: number
-  readonly lastBlock?: number
-  readonly entries: number
-  readonly events: number
-  /** When each of the blocks with entries was sealed, and how many events it has. */
-  readonly sealed: readonly { readonly ms: number; readonly events: number }[]
+  /** How many events of the period are not in `events`, by type. */
+  readonly unread?: ReadonlyMap<string, number>
+  /** The index of the period's epochs, or why there is none. */
+  readonly index?: EpochIndex | undefined
+  readonly whyNoIndex?: string
 }
 
 /** An answer to an event may be recorded after the period, and an approval before it. */
-const MARGIN_MS = 30 * 86_400_000
+export const MARGIN_MS = 30 * 86_400_000
 
 export interface Range {
   readonly fromMs: number
@@ -56,44 +56,95 @@ export function atOneCheckpoint(read: ReadFile): ReadFile {
   }
 }
 
+type OnProgress = (done: number, total: number) => void
+
+/** What is known when the reading of whole blocks begins. */
+interface Begun extends Pick<Period, 'unread' | 'readToMs' | 'foundedMs'> {
+  readonly events: RecordedEvent[]
+  readonly counter: LogCounter
+  /** Absent if no block is left to read. */
+  readonly rest?: BlockRange
+  readonly prunedToMs?: number
+}
+
 /** Throws ProofError, RefusedError or FormatError if the log is not valid. */
 export async function readPeriod(
   source: LogToRead,
-  { fromMs, toMs, marginMs = MARGIN_MS, declarations }: Range,
-  onProgress: (done: number, total: number) => void = () => {},
+  given: Range,
+  onProgress: OnProgress = () => {},
+  narrowing?: Narrowing,
 ): Promise<Period> {
+  const range = { marginMs: MARGIN_MS, ...given }
+  const { fromMs, toMs, marginMs } = range
   const log = await openLog(source)
-  const { start, prunedToMs } = await beginningAt(log, fromMs - marginMs)
-  const submitters = await log.submitters(start)
-  const oldest = await oldestSeal(log)
-  const events: RecordedEvent[] = []
-  const sealed: { ms: number; events: number }[] = []
-  let [blocks, entries, count] = [0, 0, 0]
-  let [firstBlock, lastBlock]: (number | undefined)[] = []
-  let readToMs = fromMs
-  for await (const block of readBlocks(log, { suite: source.suite, submitters, start, declarations })) {
-    const { seal } = block
+  let [index, why]: [EpochIndex | undefined, string] = [undefined, NO_NODE]
+  try {
+    if (narrowing?.call) {
+      const { call, selection } = narrowing
+      index = await EpochIndex.open(call, log, fromMs - marginMs, toMs + marginMs)
+      const options = { suite: source.suite, declarations: range.declarations, selection, onProgress }
+      const selected = await readSelected(index, { ...options, toMs: toMs + marginMs })
+      const period = await readRest(source, log, range, await beginAfter(index, selected, range), onProgress)
+      if (!needsAllEvents(selection, period.events)) return { ...period, index }
+      why = ABBREVIATED
+    }
+  } catch (error) {
+    if (!(error instanceof NoIndex)) throw error
+    index = undefined
+    why = error.message
+  }
+  const begun = await beginAtBlock(log, range)
+  const period = await readRest(source, log, range, begun, onProgress, slowNotice(why, narrowing?.onSlow))
+  return { ...period, ...(index ? { index } : { whyNoIndex: why }) }
+}
+
+type FullRange = Range & { readonly marginMs: number }
+
+async function beginAtBlock(log: OpenLog, { fromMs, toMs, marginMs }: FullRange): Promise<Begun> {
+  const { start, ...pruned } = await beginningAt(log, fromMs - marginMs)
+  const rest = { start, submitters: await log.submitters(start) }
+  const foundedMs = (await oldestSeal(log))?.time ?? toMs
+  return { ...pruned, rest, foundedMs, events: [], counter: new LogCounter(), readToMs: fromMs }
+}
+
+async function beginAfter(
+  index: EpochIndex,
+  { events, submitters }: Selected,
+  { fromMs, toMs, marginMs }: FullRange,
+): Promise<Begun> {
+  const { log, leaves, last } = index
+  const readToMs = toMs + marginMs
+  const { counter, unread, lastMs = fromMs } = await countEpochs(index, events, { fromMs, toMs, readToMs })
+  const oldest = (await log.minimumIndex()) === 0 ? await leaves.sealAt(0) : await oldestSeal(log)
+  return {
+    ...{ events, counter, unread, readToMs: lastMs, foundedMs: oldest?.time ?? toMs },
+    ...(last.after < readToMs && { rest: { start: last.end, submitters } }),
+  }
+}
+
+async function readRest(
+  { suite, now }: LogToRead,
+  log: OpenLog,
+  { fromMs, toMs, marginMs, declarations }: FullRange,
+  { rest, counter, prunedToMs, ...begun }: Begun,
+  onProgress: OnProgress,
+  onEvents?: (count: number) => void,
+): Promise<Period> {
+  let { readToMs } = begun
+  for await (const { seal, entries } of rest ? readBlocks(log, { ...rest, suite, declarations }) : []) {
     if (seal.time >= toMs + marginMs) break
     readToMs = seal.time
-    for (const entry of block.entries) events.push(...entry.events)
-    onProgress(seal.firstIndex + seal.count + 1 - start, log.size - start)
-    if (seal.time < fromMs || seal.time >= toMs) continue
-    blocks++
-    firstBlock ??= seal.height
-    lastBlock = seal.height
-    const submitted = block.entries.filter(({ isSubmitted }) => isSubmitted)
-    if (submitted.length === 0) continue
-    entries += submitted.length
-    const recorded = submitted.reduce((sum, each) => sum + each.events.length, 0)
-    count += recorded
-    sealed.push({ ms: seal.time, events: recorded })
+    const isInPeriod = seal.time >= fromMs && seal.time < toMs
+    if (isInPeriod) counter.addBlocks(seal.height, seal.height)
+    for (const { events, isSubmitted } of entries) {
+      begun.events.push(...events)
+      onEvents?.(events.length)
+      if (isInPeriod && isSubmitted) counter.addEntry(seal.time, events.length)
+    }
+    onProgress(seal.firstIndex + seal.count + 1 - rest!.start, log.size - rest!.start)
   }
-  const range = firstBlock === undefined ? {} : { firstBlock, lastBlock: lastBlock! }
-  const foundedMs = oldest?.time ?? toMs
   return {
-    ledger: log.ledger,
-    ...{ fromMs, toMs, foundedMs, events, readToMs },
-    ...(prunedToMs !== undefined && { prunedToMs: Number.isFinite(prunedToMs) ? prunedToMs : source.now() }),
-    log: { blocks, ...range, entries, events: count, sealed },
+    ...{ ...begun, ledger: log.ledger, fromMs, toMs, readToMs, log: counter.facts },
+    ...(prunedToMs !== undefined && { prunedToMs: Number.isFinite(prunedToMs) ? prunedToMs : now() }),
   }
 }

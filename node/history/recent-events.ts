@@ -1,11 +1,26 @@
 /** The verified events of the last days, which are read on as the log grows. */
 import type { Submitters } from '../../src/light/block-leaves.ts'
-import { type LogToRead, openLog } from '../../src/light/open-log.ts'
+import { type LogToRead, type OpenLog, openLog } from '../../src/light/open-log.ts'
 import type { Declaration } from '../capture/declaration.ts'
+import type { Call } from '../client/complete-epochs.ts'
+import type { AuditEvent } from '../client/reader-types.ts'
+import { closeLargeEpoch } from './close-epoch.ts'
+import { EpochIndex, NoIndex } from './epoch-index.ts'
 import { beginningAt, readBlocks } from './read-blocks.ts'
+import { readSelected } from './read-selected.ts'
 import type { RecordedEvent } from './recorded-event.ts'
+import {
+  ABBREVIATED,
+  isSelected,
+  type Narrowing,
+  needsAllEvents,
+  type Selection,
+  slowNotice,
+} from './selection.ts'
 
 const DAY = 86_400_000
+
+type OnProgress = (done: number, total: number) => void
 
 /** How far the log was read. */
 interface Place {
@@ -23,6 +38,9 @@ export class RecentEvents {
   readonly days: number
   readonly #withData: readonly string[] | undefined
   readonly #declarations: readonly Declaration[] | undefined
+  /** Undefined while all events are read. */
+  #narrowing: (Narrowing & { readonly call: Call }) | undefined
+  #onEvents: ((count: number) => void) | undefined
   #place: Place | undefined
   #events: RecordedEvent[] = []
   #ledger = ''
@@ -31,13 +49,16 @@ export class RecentEvents {
   /**
    * @param withData the types of events that get their `data`
    * @param declarations of connectors and collectors
+   * @param narrowing with it, other events than the selected ones may be left out
    */
   constructor(
     source: LogToRead,
     days: number,
     withData?: readonly string[],
     declarations?: readonly Declaration[],
+    narrowing?: Narrowing & { readonly call: Call },
   ) {
+    this.#narrowing = narrowing
     this.#declarations = declarations
     this.#source = source
     this.days = days
@@ -47,6 +68,11 @@ export class RecentEvents {
   /** In the order of the ledger. The list grows. When old events go, another list replaces it. */
   get events(): readonly RecordedEvent[] {
     return this.#events
+  }
+
+  /** Undefined if `events` has all events. */
+  get selection(): Selection | undefined {
+    return this.#narrowing?.selection
   }
 
   /** How many leaves of the log were read or passed over. */
@@ -68,24 +94,31 @@ export class RecentEvents {
    * Reads what is new. Must not be called again before it has ended. After an error, the next call goes on from the last valid
    * block. Throws ProofError, RefusedError or FormatError if the log is not valid.
    */
-  async read(onProgress: (done: number, total: number) => void = () => {}): Promise<void> {
+  async read(onProgress: OnProgress = () => {}): Promise<void> {
+    const { suite, now } = this.#source
+    if (!this.#place && this.#narrowing) await closeLargeEpoch(this.#narrowing.call, now() + DAY)
     const log = await openLog(this.#source)
-    const fromMs = this.#source.now() - this.days * DAY
-    if (!this.#place) {
-      const beginning = await beginningAt(log, fromMs)
-      this.#ledger = log.ledger
-      this.#place = { ...beginning, submitters: await log.submitters(beginning.start) }
-    }
+    const fromMs = now() - this.days * DAY
+    this.#ledger = log.ledger
+    this.#place ??= (await this.#readEpochs(log, fromMs, onProgress)) ?? (await beginAtBlock(log, fromMs))
     const { start, prunedToMs } = this.#place
     this.#isWhole = prunedToMs === undefined || prunedToMs < fromMs
+    const { selection } = this
+    // A gate must find its own question.
+    const only =
+      selection && ((event: AuditEvent) => event.type === 'gate.asked' || isSelected(selection, event))
     const options = {
       ...this.#place,
-      suite: this.#source.suite,
+      suite,
       withData: this.#withData,
       declarations: this.#declarations,
+      only,
     }
     for await (const { seal, hash, entries } of readBlocks(log, options)) {
-      for (const { events } of entries) this.#events.push(...events)
+      const events = entries.flatMap((entry) => entry.events)
+      if (selection && needsAllEvents(selection, events)) return this.readAll(ABBREVIATED, onProgress)
+      for (const event of events) this.#events.push(event)
+      this.#onEvents?.(events.length)
       this.#place = { ...this.#place, start: seal.firstIndex + seal.count + 1, previous: hash }
       onProgress(this.#place.start - start, log.size - start)
     }
@@ -93,4 +126,40 @@ export class RecentEvents {
     if (this.#events[0] && this.#events[0].recordedMs < fromMs - DAY)
       this.#events = this.#events.filter(({ recordedMs }) => recordedMs >= fromMs)
   }
+
+  /** Reads the days again, and from now on keeps all events. */
+  readAll(why: string, onProgress?: OnProgress): Promise<void> {
+    this.#widen(why)
+    this.#place = undefined
+    this.#events = []
+    return this.read(onProgress)
+  }
+
+  #widen(why: string): void {
+    this.#onEvents = slowNotice(why, this.#narrowing?.onSlow)
+    this.#narrowing = undefined
+  }
+
+  /** Reads the selected entries of the closed epochs. Undefined if all blocks must be read. */
+  async #readEpochs(log: OpenLog, fromMs: number, onProgress: OnProgress): Promise<Place | undefined> {
+    if (!this.#narrowing) return undefined
+    const { call, selection } = this.#narrowing
+    try {
+      const index = await EpochIndex.open(call, log, fromMs, this.#source.now() + DAY)
+      const how = { suite: this.#source.suite, withData: this.#withData, declarations: this.#declarations }
+      const { events, submitters } = await readSelected(index, { ...how, selection, onProgress })
+      if (needsAllEvents(selection, events)) throw new NoIndex(ABBREVIATED)
+      this.#events = events
+      return { submitters, start: index.last.end }
+    } catch (error) {
+      if (!(error instanceof NoIndex)) throw error
+      this.#widen(error.message)
+      return undefined
+    }
+  }
+}
+
+async function beginAtBlock(log: OpenLog, fromMs: number): Promise<Place> {
+  const beginning = await beginningAt(log, fromMs)
+  return { ...beginning, submitters: await log.submitters(beginning.start) }
 }

@@ -16,8 +16,8 @@ import { artifactsOf, linksOf } from './links.ts'
 export interface RecordedEvent {
   /** The place of its entry in the ledger. */
   readonly index: number
-  /** The place of the seal of its block. */
-  readonly seal: number
+  /** The place of the seal of its block. Unknown if the entry was read without the block. */
+  readonly seal?: number | undefined
   /** When its block was sealed, in ms since 1970. */
   readonly recordedMs: number
   /** That of its producer. Statements of attestations have none. */
@@ -122,7 +122,7 @@ const GATEWAY = new RegExp(`^${gatewayName('')}`)
 
 interface Place {
   readonly index: number
-  readonly seal: number
+  readonly seal?: number | undefined
   readonly recordedMs: number
   readonly submitter: string
 }

@@ -38,6 +38,12 @@ export interface OpenLog {
   firstLeaf(fits: (seal: Seal) => boolean): Promise<number>
   /** The first leaf of the block that this leaf belongs to. */
   blockStart(index: number): Promise<number>
+  /** The leaves of an entry bundle. */
+  bundle(number: number): Promise<Uint8Array[]>
+  /** Whether the leaf is at this index. */
+  hasLeaf(leaf: Uint8Array, index: number): Promise<boolean>
+  /** The leaf from which on the source claims to have pruned nothing. */
+  minimumIndex(): Promise<number>
   /** Throws ProofError if this is no checkpoint of the log. */
   checkCopied(copied: Checkpoint, name: string): Promise<void>
   /** Block 0 from its own file; undefined if the log has none. Throws ProofError if it is false. */
@@ -141,6 +147,9 @@ export async function openLog({ read, policy, suite, now }: LogToRead): Promise<
     blocks,
     firstLeaf,
     blockStart,
+    bundle: (number) => log.entries(number),
+    hasLeaf: (leaf, index) => log.hasLeaf(leaf, index),
+    minimumIndex: () => source.minimumIndex(),
     checkCopied,
     genesis,
     submitters,

@@ -2,10 +2,12 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { sameJson } from '../../../src/exact-json.ts'
 import type { JsonObject } from '../../../src/json.ts'
+import { nodeCall } from '../../client/node-call.ts'
 import { readingFailure } from '../../client/server-files.ts'
 import { trustedLog } from '../../client/trusted-log.ts'
 import { RecentEvents } from '../../history/recent-events.ts'
 import { type RecordedEvent, recordedEvent } from '../../history/recorded-event.ts'
+import type { Selection } from '../../history/selection.ts'
 import { OperationError } from '../../platform/operation-error.ts'
 import type { Progress } from '../../platform/progress.ts'
 import { DECLARATIONS } from '../../sources/declarations.ts'
@@ -20,18 +22,28 @@ export interface Reading {
   /** The file of the ledger's policy. By default the pinned one. */
   readonly policy?: string
   readonly progress: () => Progress
+  readonly onSlow?: (notice: string) => void
+}
+
+/** What is read of the ledger. */
+export interface Wanted {
+  readonly days: number
+  /** By default all events. */
+  readonly selection?: Selection
+  /** The types of events that get their `data`. */
+  readonly withData?: readonly string[]
 }
 
 /** The verified events of the last days. */
 export async function openRecent(
-  { progress: beginProgress, ...place }: Reading,
-  days: number,
-  withData?: readonly string[],
+  { progress: beginProgress, onSlow, ...place }: Reading,
+  { days, selection, withData }: Wanted,
 ): Promise<RecentEvents> {
   const progress = beginProgress()
   try {
     const log = await trustedLog(place)
-    const recent = new RecentEvents(log, days, withData, DECLARATIONS)
+    const narrowing = selection && { call: nodeCall(place), selection, onSlow }
+    const recent = new RecentEvents(log, days, withData, DECLARATIONS, narrowing)
     await recent.read((done, total) => progress.update('Reading', done, total, 'records'))
     return recent
   } catch (error) {
@@ -52,22 +64,21 @@ export class GateLog {
     this.recent = recent
   }
 
-  static async open(
-    reading: Reading,
-    record: RecordEvents,
-    days: number,
-    withData?: readonly string[],
-  ): Promise<GateLog> {
-    return new GateLog(reading, record, await openRecent(reading, days, withData))
+  static async open(reading: Reading, record: RecordEvents, wanted: Wanted): Promise<GateLog> {
+    return new GateLog(reading, record, await openRecent(reading, wanted))
   }
 
   /** Another one that records in the same way, and reads the ledger anew. This one stays in use meanwhile. */
-  reopen(days: number): Promise<GateLog> {
-    return GateLog.open(this.#reading, this.record, days)
+  reopen(wanted: Wanted): Promise<GateLog> {
+    return GateLog.open(this.#reading, this.record, wanted)
   }
 
-  async read(): Promise<void> {
-    await this.recent.read().catch((error: unknown) => {
+  read(): Promise<void> {
+    return this.#explained(this.recent.read())
+  }
+
+  #explained(reading: Promise<void>): Promise<void> {
+    return reading.catch((error: unknown) => {
       throw readingFailure(error, this.#reading.rpc)
     })
   }
@@ -81,6 +92,9 @@ export class GateLog {
   ): Promise<{ readonly id: string; readonly own: RecordedEvent }[]> {
     const recorded = await this.record(questions)
     const last = Math.max(...recorded.map(({ index }) => index))
+    const subject = this.recent.selection?.subject
+    if (subject !== undefined && recorded.some(({ event }) => event.subject !== subject))
+      await this.#explained(this.recent.readAll('a secret was removed from the subject'))
     await this.read()
     // Behind one address may be several nodes. The next one has the entry a moment later.
     for (let i = 0; this.recent.size <= last && i < READS_MAX; i++) {

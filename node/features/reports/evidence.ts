@@ -1,4 +1,4 @@
-/** Makes the proof of the entries on which a report rests, from the files of the log alone. */
+/** Makes the proof of the entries on which a report rests, and of the gaps that it has found. */
 import { toHex, utf8 } from '../../../src/bytes.ts'
 import { keyId } from '../../../src/crypto/keys.ts'
 import { decodeBlock } from '../../../src/ledger/block.ts'
@@ -6,6 +6,7 @@ import { decodeEnvelope } from '../../../src/ledger/dsse.ts'
 import { memberIn } from '../../../src/light/block-leaves.ts'
 import { BUNDLE_FILES } from '../../../src/light/bundle.ts'
 import { inParallel } from '../../../src/light/collect-proof-set.ts'
+import { COMPLETE_FILE } from '../../../src/light/complete-file.ts'
 import { type ProofFiles, SET_FILE } from '../../../src/light/handed-proof.ts'
 import { policySequence } from '../../../src/light/next-policy.ts'
 import { encodeProofSet } from '../../../src/light/proof-set.ts'
@@ -18,11 +19,18 @@ import { TILE_WIDTH } from '../../../src/merkle/tiles.ts'
 import { parseCheckpoint } from '../../../src/notes/checkpoint.ts'
 import { parseNote } from '../../../src/notes/note.ts'
 import { parsePolicy } from '../../../src/notes/policy.ts'
+import type { Group } from '../../history/groups.ts'
+import type { Period } from '../../history/read-period.ts'
 import type { RecordedEvent } from '../../history/recorded-event.ts'
+import { firstOfEach } from '../../history/series.ts'
+import { proveGaps, type Shown } from './gap-proof.ts'
+import type { Gaps } from './questions/coverage.ts'
 
 /** A browser opens a page of this size in a few seconds. */
 const BYTES_MAX = 16_777_216
 const ENTRIES_MAX = 1_000
+/** It divides ENTRIES_MAX. */
+const AT_ONCE = 10
 
 export interface Evidence {
   readonly files: ProofFiles
@@ -40,43 +48,62 @@ interface Trust {
 }
 
 /**
- * Proves as many of the cited events as fit, the first ones first. Returns undefined if there are none. Nothing is
- * verified here.
+ * Proves as many of the cited events as fit, the first ones first, and the gaps if it can. Returns no evidence if there is
+ * nothing to prove. The caller verifies the result.
+ * @param lacking the groups of which the period has no event, by name
  */
 export async function collectEvidence(
   read: ReadFile,
-  cited: readonly RecordedEvent[],
+  period: Period,
+  {
+    cited,
+    lacking,
+  }: { readonly cited: readonly RecordedEvent[]; readonly lacking: ReadonlyMap<string, Group> },
   { given, current }: Trust,
-): Promise<Evidence | undefined> {
+): Promise<{ readonly evidence?: Evidence; readonly gaps: Gaps }> {
   const source = new TileSource(keepTiles(read))
   const certificate = await source.certificate()
   const { size } = parseCheckpoint(parseNote(certificate).text)
-  const bundles = new Map<number, Promise<Uint8Array[]>>()
-  const leafAt = async (index: number): Promise<Uint8Array> => {
-    const number = Math.floor(index / TILE_WIDTH)
-    const bundle = bundles.get(number) ?? source.entries(number, size)
-    bundles.set(number, bundle)
-    return (await bundle)[index % TILE_WIDTH]!
+  const node = period.index?.leaves
+  const leafAt = node ? async (index: number) => (await node.leaf(index)).bytes : fromBundles(source, size)
+  /** An entry and the seal of its block. */
+  const withSeal = async ({
+    index,
+    seal,
+  }: Pick<RecordedEvent, 'index' | 'seal'>): Promise<[number, Uint8Array][]> => {
+    if (!node)
+      return [
+        [index, await leafAt(index)],
+        [seal!, await leafAt(seal!)],
+      ]
+    const [leaf, over] = await Promise.all([leafAt(index), node.sealOver(index)])
+    return [
+      [index, leaf],
+      [over.firstIndex + over.count, over.leaf.bytes],
+    ]
   }
   const updates = await allUpdates(source, size, policySequence(parsePolicy(current)))
   const founding = await foundingLeaves(source, leafAt)
   const leaves = new Map([[0, founding[0]!]])
-  const entries = new Set<number>()
-  const keys = new Set<string>()
+  const shown: Shown[] = []
+  const distinct = firstOfEach(cited, ({ index }) => String(index))
   let bytes = 0
-  for (const { index, seal } of cited) {
-    if (entries.has(index)) continue
-    for (const each of [index, seal]) {
-      if (leaves.has(each)) continue
-      const leaf = await leafAt(each)
-      leaves.set(each, leaf)
-      bytes += leaf.length
+  for (let at = 0; at < Math.min(distinct.length, ENTRIES_MAX) && bytes < BYTES_MAX; at += AT_ONCE) {
+    const events = distinct.slice(at, at + AT_ONCE)
+    for (const [i, pair] of (await Promise.all(events.map(withSeal))).entries()) {
+      if (bytes >= BYTES_MAX) break
+      for (const [index, leaf] of pair) {
+        if (!leaves.has(index)) bytes += leaf.length
+        leaves.set(index, leaf)
+      }
+      shown.push({ event: events[i]!, leaf: pair[0]![1] })
     }
-    entries.add(index)
-    keys.add(decodeEnvelope(leaves.get(index)!).signatures[0]!.keyid)
-    if (entries.size >= ENTRIES_MAX || bytes >= BYTES_MAX) break
   }
-  if (entries.size === 0) return undefined
+  const { gaps, complete } = await proveGaps(period, lacking, shown)
+  if (shown.length === 0 && gaps.proved.size === 0) return { gaps }
+  const entries = shown.map(({ event }) => event.index)
+  if (complete) for (const [index, leaf] of await withSeal({ index: complete.leaf })) leaves.set(index, leaf)
+  const keys = new Set(shown.map(({ leaf }) => decodeEnvelope(leaf).signatures[0]!.keyid))
   for (const [index, leaf, key] of submittersOf(founding, updates)) if (keys.has(key)) leaves.set(index, leaf)
   const placed: PlacedLeaf[] = []
   await inParallel([...leaves], async ([index, leaf]) => {
@@ -84,14 +111,26 @@ export async function collectEvidence(
   })
   const since = policySequence(parsePolicy(given))
   const later = since === undefined ? [] : updates.slice(since).filter((update) => update.size < size)
-  return {
-    cited: new Set(cited.map(({ index }) => index)).size,
-    entries: new Map([...entries].map((index) => [index, toHex(leafHash(leaves.get(index)!))])),
+  const evidence = {
+    cited: distinct.length,
+    entries: new Map(entries.map((index) => [index, toHex(leafHash(leaves.get(index)!))])),
     files: {
-      [SET_FILE]: encodeProofSet(certificate, [...entries], placed),
+      [SET_FILE]: encodeProofSet(certificate, complete ? [...entries, complete.leaf] : entries, placed),
+      ...(complete && { [COMPLETE_FILE]: complete.bytes }),
       [BUNDLE_FILES.policy]: utf8(current),
       ...encodeUpdateFiles(later),
     },
+  }
+  return { evidence, gaps }
+}
+
+function fromBundles(source: TileSource, size: number): (index: number) => Promise<Uint8Array> {
+  const bundles = new Map<number, Promise<Uint8Array[]>>()
+  return async (index) => {
+    const number = Math.floor(index / TILE_WIDTH)
+    const bundle = bundles.get(number) ?? source.entries(number, size)
+    bundles.set(number, bundle)
+    return (await bundle)[index % TILE_WIDTH]!
   }
 }
 

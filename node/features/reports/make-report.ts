@@ -8,33 +8,47 @@ import { fingerprintOf } from '../../../src/notes/fingerprint.ts'
 import { parsePolicy } from '../../../src/notes/policy.ts'
 import { atOneCheckpoint, type Range, readPeriod } from '../../history/read-period.ts'
 import type { RecordedEvent } from '../../history/recorded-event.ts'
+import type { Narrowing } from '../../history/selection.ts'
 import { DECLARATIONS } from '../../sources/declarations.ts'
 import type { ControlMap } from './controls/control-map.ts'
 import { collectEvidence, type Evidence } from './evidence.ts'
 import type { Report, VerifiedState } from './page/report-page.ts'
 import { type AnsweredControl, answerAll } from './questions/answer-all.ts'
 import { unclassifiedIn } from './questions/unclassified.ts'
+import { selectionOf } from './report-selection.ts'
 
 export interface Made {
   readonly report: Report
   readonly evidence?: Evidence
 }
 
-/** Throws ProofError, RefusedError or FormatError if the log is not valid. */
+/**
+ * Throws ProofError, RefusedError or FormatError if the log is not valid.
+ * @param node with its `call`, only the entries that concern the report are read, and gaps are proved
+ */
 export async function makeReport(
   given: LogToRead,
   map: ControlMap,
   range: Range,
   onProgress?: (done: number, total: number) => void,
+  node: Omit<Narrowing, 'selection'> = {},
 ): Promise<Made> {
   const source = { ...given, read: atOneCheckpoint(given.read) }
   const { policy, suite, now } = source
   const step = await stepLightClient(suite, { policy }, new TileSource(source.read), now())
   const { checkpoint, cosigners } = step.certificate
-  const period = await readPeriod(source, { ...range, declarations: DECLARATIONS }, onProgress)
+  const period = await readPeriod(source, { ...range, declarations: DECLARATIONS }, onProgress, {
+    ...node,
+    selection: selectionOf(map),
+  })
   const controls = answerAll(map, period)
   const current = step.trusted.policy
-  const evidence = await collectEvidence(source.read, citedIn(controls), { given: policy, current })
+  const names = controls.flatMap(({ answers }) => answers.flatMap(({ lacks }) => lacks ?? []))
+  const found = {
+    cited: citedIn(controls),
+    lacking: new Map(names.map((name) => [name, map.groups.get(name)!])),
+  }
+  const { evidence, gaps } = await collectEvidence(source.read, period, found, { given: policy, current })
   const state: VerifiedState = {
     ledger: checkpoint.origin,
     size: checkpoint.size,
@@ -44,7 +58,7 @@ export async function makeReport(
     policy: fingerprintOf(utf8(current)),
   }
   return {
-    report: { map, controls, period, unclassified: unclassifiedIn(period, map), state, madeMs: now() },
+    report: { map, controls, period, unclassified: unclassifiedIn(period, map), gaps, state, madeMs: now() },
     ...(evidence && { evidence }),
   }
 }

@@ -25,7 +25,7 @@ export interface Rendered {
   readonly page: Uint8Array
   /** The page without links to other files, for a PDF. */
   readonly paper: Uint8Array
-  /** Undefined if the report cites no entry. */
+  /** Undefined if there is neither an entry nor a gap to prove. */
   readonly evidence?: Uint8Array
 }
 
@@ -54,6 +54,6 @@ async function evidencePage(
   const proof = readProofFiles(unpackProofPage(bytes), REPORT_FILES.evidence, (name) => name)
   const [own, trusted] = [proof.policy!, utf8(policy)]
   for (const each of equalBytes(own, trusted) ? [own] : [own, trusted])
-    await checkReceived(proof.bundles(each), [...entries.values()], { suite })
+    await checkReceived(proof.bundles(each), [...entries.values()], { suite, complete: proof.complete })
   return bytes
 }

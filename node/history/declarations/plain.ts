@@ -69,6 +69,15 @@ const FAILURE_FIELDS = ['failed', 'failures', 'error']
 const NEGATIONS = ['not', 'no', 'never', 'partially', 'partly']
 const WORST_FIRST: readonly Outcome[] = ['failure', 'cancelled', 'unknown', 'skipped', 'success']
 
+/** With what the types of this kind begin, after any domain name. None of them begins with another one. */
+export function plainNamesOf(kind: EvidenceKind): string[] {
+  const names = [
+    ...[...FACTS].flatMap(([type, each]) => (each === kind ? [type] : [])),
+    ...NAMES.flatMap(([each, ...more]) => (each === kind ? more : [])),
+  ]
+  return names.filter((name) => !names.some((other) => other !== name && name.startsWith(other)))
+}
+
 export const plainEvents: Declaration = (event) => {
   const type = event.type.toLowerCase().replace(VERSION, '')
   const evidence = read(type, event) ?? read(type.replace(DOMAIN, ''), event)

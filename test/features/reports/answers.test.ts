@@ -6,6 +6,7 @@ import { CONTROL_MAPS } from '../../../node/features/reports/controls/control-ma
 import type { Answer } from '../../../node/features/reports/questions/answer.ts'
 import { answerAll } from '../../../node/features/reports/questions/answer-all.ts'
 import { stepsOf } from '../../../node/features/reports/questions/times.ts'
+import { LogCounter } from '../../../node/history/log-facts.ts'
 import type { Period } from '../../../node/history/read-period.ts'
 import { type RecordedEvent, recordedEvent } from '../../../node/history/recorded-event.ts'
 import { DECLARATIONS } from '../../../node/sources/declarations.ts'
@@ -30,8 +31,9 @@ function periodOf(...happened: readonly Happened[]): Period {
       DECLARATIONS,
     )
   })
-  const [toMs, sealed] = [FROM + 10 * DAY, events.map(({ recordedMs }) => ({ ms: recordedMs, events: 1 }))]
-  const log = { blocks: events.length, firstBlock: 1, lastBlock: events.length, events: events.length }
+  const [toMs, counter] = [FROM + 10 * DAY, new LogCounter()]
+  counter.addBlocks(1, events.length)
+  for (const { recordedMs } of events) counter.addEntry(recordedMs, 1)
   return {
     ledger: 'ledger.example',
     fromMs: FROM,
@@ -39,7 +41,7 @@ function periodOf(...happened: readonly Happened[]): Period {
     foundedMs: FROM,
     readToMs: toMs,
     events,
-    log: { ...log, entries: events.length, sealed },
+    log: counter.facts,
   }
 }
 

@@ -7,6 +7,7 @@ import { table } from '../../../platform/text.ts'
 import { readArtifact } from '../artifact.ts'
 import { askAbout, type Decision, Gate } from '../gate.ts'
 import { daysOf, type GateRules, type Workload, workloadOf } from '../gate-rules.ts'
+import { selectionFor } from '../gate-selection.ts'
 import { loadRules } from '../rules-file.ts'
 import { vouchersOf, warningsOf } from '../vouching.ts'
 import { openLog } from './open-log.ts'
@@ -20,7 +21,11 @@ export async function ask(options: AskOptions): Promise<boolean> {
   const event = await askAbout({ subject: given, commit, ...artifact }, rules)
   const subject = String(event.subject)
   const workload = neededWorkload(subject, rules.rules, options.policy)
-  const gate = new Gate(await openLog(options, daysOf(workload, rules.rules)), rules)
+  const wanted = {
+    days: daysOf(workload, rules.rules),
+    selection: selectionFor(event, workload, rules.rules),
+  }
+  const gate = new Gate(await openLog(options, wanted), rules)
   const [decision] = await gate.decide([{ event, workload }])
   const { isPassed, entry, index, facts, judged } = decision!
   const warnings = warningsOf(judged, artifact !== undefined)

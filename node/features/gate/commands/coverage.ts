@@ -21,7 +21,7 @@ export async function showCoverage(options: CoverageOptions): Promise<void> {
   const { rules } = await loadRules(options.policy)
   // As far as the gate itself: with less, evidence would be missing here that the gate finds.
   const days = options.days ?? daysOfAll(rules)
-  const { events } = await openRecent(readingOf(options), days)
+  const { events } = await openRecent(readingOf(options), { days })
   const covered = coverageOf(events, rules, Date.now())
   if (options.json) {
     for (const { subject, workload, judged } of covered) {

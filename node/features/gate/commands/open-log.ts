@@ -1,9 +1,10 @@
 /** Opens the ledger for the commands of gates and permits, by their options. */
 import { openSigner } from '../../../cli/open-signer.ts'
 import { PATIENT_S } from '../../../cli/options.ts'
+import { printWarning } from '../../../cli/output.ts'
 import { createProgress } from '../../../cli/progress.ts'
 import { noCredential } from '../../../client/spooler.ts'
-import { GateLog, type Reading } from '../gate-log.ts'
+import { GateLog, type Reading, type Wanted } from '../gate-log.ts'
 import { gateRecorder } from '../record.ts'
 import type { LogOptions } from './options.ts'
 
@@ -14,13 +15,14 @@ export function readingOf({ rpc, token, ledgerPolicy, json }: LogOptions): Readi
     ...(ledgerPolicy !== undefined && { policy: ledgerPolicy }),
     // Pipelines ask about small ledgers: two lines of progress would only disturb their logs.
     progress: () => createProgress(json === true || process.stderr.isTTY !== true),
+    onSlow: printWarning,
   }
 }
 
 export async function openLog(
   options: LogOptions,
-  days: number,
-  withData?: readonly string[],
+  wanted: Wanted,
+  onSlow?: (notice: string) => void,
 ): Promise<GateLog> {
   const { rpc, key, token, secretEnv, timeout = PATIENT_S } = options
   if (key === undefined && token === undefined) throw noCredential()
@@ -30,5 +32,5 @@ export async function openLog(
     secretEnv,
     limitMs: 1_000 * timeout,
   })
-  return GateLog.open(readingOf(options), record, days, withData)
+  return GateLog.open({ ...readingOf(options), ...(onSlow && { onSlow }) }, record, wanted)
 }

@@ -14,6 +14,7 @@ import { createAdmissionServer } from '../admission-server.ts'
 import { followRules } from '../follow-rules.ts'
 import { Gate } from '../gate.ts'
 import { daysOfAll } from '../gate-rules.ts'
+import { selectionOf, unreadGroups } from '../gate-selection.ts'
 import { loadRules } from '../rules-file.ts'
 import { openLog } from './open-log.ts'
 import type { LogOptions } from './options.ts'
@@ -49,19 +50,25 @@ export async function serve(options: ServeOptions): Promise<void> {
   })
   const logOptions = { ...options, timeout: RECORD_S, json: true } as const
   let days = daysOfAll(rules.rules)
-  let log = await openLog(logOptions, days)
+  let groups = unreadGroups(rules.rules, [])
+  let log = await openLog(logOptions, { days, selection: selectionOf(groups) }, (notice) =>
+    unbounded.warn({}, notice),
+  )
   let admission = new Admission({ gate: new Gate(log, rules), rules, source, clock })
   const lookAtRules = followRules({
     path: options.policy,
     rules,
     // Only the operator causes these lines, and waits for each.
     logger: unbounded,
-    // New rules may reach further back in the ledger, and no decision by the old ones holds for them.
+    // New rules may need older or other events, and no decision by the old ones holds for them.
     async use(rules) {
-      const needed = daysOfAll(rules.rules)
+      const needed = Math.max(days, daysOfAll(rules.rules))
+      const all = [...groups, ...unreadGroups(rules.rules, groups)]
       // Only then: a node could keep stricter rules out by refusing this read.
-      if (needed > days) log = await log.reopen(needed)
-      days = Math.max(days, needed)
+      if (needed > days || (log.recent.selection && all.length > groups.length))
+        log = await log.reopen({ days: needed, selection: selectionOf(all) })
+      days = needed
+      groups = all
       admission = new Admission({ gate: new Gate(log, rules), rules, source, clock })
     },
   })

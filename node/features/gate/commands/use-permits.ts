@@ -42,10 +42,14 @@ const DECISION_DAYS = 1
 /** A permit is valid for up to a day, and the decision that it names has to be among what is read. */
 const USE_DAYS = DECISION_DAYS + 1
 const TYPES = ['gate.passed', 'gate.refused', ...Object.values(PERMIT_TYPES)]
+const WANTED = {
+  withData: TYPES,
+  selection: { wants: ({ type }: { readonly type: string }) => TYPES.includes(type) },
+}
 
 export async function issue(options: IssueOptions): Promise<void> {
   const { decision: index, deployer, target, minutes, json } = options
-  const log = await openLog(options, DECISION_DAYS, TYPES)
+  const log = await openLog(options, { ...WANTED, days: DECISION_DAYS })
   const { events, ledger } = log.recent
   const decision = events.find((event) => event.index === index && event.type === 'gate.passed')
   if (!decision) {
@@ -92,7 +96,7 @@ export async function use(name: string, options: UseOptions): Promise<boolean> {
   const about = { permit: name, target, ...(artifact !== undefined && { artifact }) }
   // Recorded first, so that the ledger decides who is the first if two want to use it.
   const presented = await eventOf(PERMIT_TYPES.presented, subject, about)
-  const log = await openLog(options, USE_DAYS, TYPES)
+  const log = await openLog(options, { ...WANTED, days: USE_DAYS })
   const [asked] = await log.ask([presented])
   const { events, ledger } = log.recent
   const found = checkUse(wanted, asked!.own, events)
@@ -128,7 +132,7 @@ async function whyNotAuthentic(
 }
 
 export async function list(options: LogOptions & { readonly days: number }): Promise<void> {
-  const { events } = await openRecent(readingOf(options), options.days, TYPES)
+  const { events } = await openRecent(readingOf(options), { ...WANTED, days: options.days })
   const now = Date.now()
   const permits = events.flatMap((event) => {
     const issued = event.type === PERMIT_TYPES.issued ? readPermit(event) : undefined

@@ -9,7 +9,9 @@ import { type GlobalOptions, rpcOption, tokenOption, withMainOptions } from '../
 import { printJson, printText, printWarning } from '../../../cli/output.ts'
 import { createProgress } from '../../../cli/progress.ts'
 import { toMs as endMs, fromMs as startMs } from '../../../cli/time-options.ts'
+import type { Call } from '../../../client/complete-epochs.ts'
 import { logFiles } from '../../../client/log-files.ts'
+import { nodeCall } from '../../../client/node-call.ts'
 import { refuseExisting } from '../../../client/proof-writer.ts'
 import { readingFailure } from '../../../client/server-files.ts'
 import { trustedPolicy } from '../../../client/trusted-log.ts'
@@ -50,8 +52,8 @@ Examples:
   qat report controls soc2 > our-controls.json
   qat report --controls our-controls.json --out q3 --policy policy
 
-The command writes report.html, evidence.html (a proof of the entries that
-verifies itself in any browser), and report.pdf if Chromium or Chrome is
+The command writes report.html, evidence.html (a proof of the entries and gaps
+that verifies itself in any browser), and report.pdf if Chromium or Chrome is
 installed.
 
 Everything is verified first against the trust policy: get it from somebody you
@@ -103,15 +105,23 @@ async function run(options: Options): Promise<void> {
       import('../../../crypto/openssl.ts'),
       import('../../../crypto/native.ts'),
     ])
+  const [{ closeEpochBefore }, { MARGIN_MS }] = await Promise.all([
+    import('../../../history/close-epoch.ts'),
+    import('../../../history/read-period.ts'),
+  ])
   useNativeCode()
   const progress = createProgress(json === true)
   const log = await openSource(options, progress)
   try {
     const policy = printPolicy(await trustedPolicy(options.policy, log.name, log.read))
     const source = { read: log.read, policy, suite: opensslSuite, now: Date.now }
-    const made = await makeReport(source, map, { fromMs, toMs }, (done, total) =>
-      progress.update('Reading', done, total, 'records'),
-    )
+    // Only closed epochs can prove a gap.
+    if (log.call) await closeEpochBefore(log.call, toMs + MARGIN_MS)
+    const onProgress = (done: number, total: number) => progress.update('Reading', done, total, 'records')
+    const made = await makeReport(source, map, { fromMs, toMs }, onProgress, {
+      call: log.call,
+      onSlow: printWarning,
+    })
     progress.end()
     const { HOW_TO_DECLARE } = await import('../questions/unclassified.ts')
     const browser = await findBrowser()
@@ -135,13 +145,21 @@ async function run(options: Options): Promise<void> {
 interface Source {
   readonly name: string
   readonly read: ReadFile
+  /** Only a node has one. */
+  readonly call?: Call
   readonly close?: () => Promise<void>
 }
 
 async function openSource({ rpc, tiles, backup, token }: Options, progress: Progress): Promise<Source> {
   if (tiles !== undefined && backup !== undefined)
     throw new OperationError('usage', 'Give either --tiles or --backup.')
-  if (backup === undefined) return { name: tiles ?? rpc, read: logFiles(tiles ?? rpc, token) }
+  if (tiles !== undefined) return { name: tiles, read: logFiles(tiles, token) }
+  if (backup === undefined)
+    return {
+      name: rpc,
+      read: logFiles(rpc, token),
+      call: nodeCall({ rpc, ...(token !== undefined && { token }) }),
+    }
   const { openBackupLog } = await import('../backup-log.ts')
   try {
     const log = await openBackupLog(backup, (done, total) =>
@@ -191,22 +209,30 @@ function explained(error: unknown, place: string): unknown {
   return new OperationError('not-found', pruned, {}, { cause: error })
 }
 
-function summaryOf({ state, controls, unclassified, period }: Report) {
+function summaryOf({ state, controls, unclassified, period, gaps }: Report) {
   const answers = controls.flatMap(({ number, answers }) =>
-    answers.map(({ question, found, text }) => ({ control: number, question, found, text })),
+    answers.map(({ question, found, text, lacks }) => ({
+      ...{ control: number, question, found, text },
+      ...(gaps.proved.has(lacks!) && { proved: true }),
+    })),
   )
   const pruned = period.prunedToMs !== undefined && { prunedBefore: formatInstant(period.prunedToMs) }
   return { ledger: state.ledger, size: state.size, root: state.root, ...pruned, answers, unclassified }
 }
 
 function textOf(
-  { state, controls, unclassified }: Report,
+  { state, controls, unclassified, gaps }: Report,
   out: string,
   files: readonly string[],
   advice: string,
 ): string {
   const rows = controls.flatMap(({ number, answers }) =>
-    answers.map(({ question, found, short }) => [number, found, short, question]),
+    answers.map(({ question, found, short, lacks }) => [
+      number,
+      found,
+      gaps.proved.has(lacks!) ? `${short} (proved)` : short,
+      question,
+    ]),
   )
   const facts = factSheet([
     ['Ledger', state.ledger],

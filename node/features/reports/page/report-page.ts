@@ -5,7 +5,7 @@ import type { Period } from '../../../history/read-period.ts'
 import type { ControlMap } from '../controls/control-map.ts'
 import { type Answer, FOUND, type Table, tableOf } from '../questions/answer.ts'
 import type { AnsweredControl } from '../questions/answer-all.ts'
-import { prunedNote, uncoveredPart } from '../questions/coverage.ts'
+import { type Gaps, prunedNote, uncoveredPart } from '../questions/coverage.ts'
 import { dayOf, minuteOf } from '../questions/times.ts'
 import { HOW_TO_DECLARE, type Unclassified } from '../questions/unclassified.ts'
 import { html, Markup } from './html.ts'
@@ -41,6 +41,7 @@ export interface Report {
   readonly period: Period
   /** The types of events in the period that no answer could count. */
   readonly unclassified: readonly Unclassified[]
+  readonly gaps: Gaps
   readonly state: VerifiedState
   /** By the clock of the machine that made the report, in ms since 1970. */
   readonly madeMs: number
@@ -178,14 +179,36 @@ function section({ number, title, signOff, answers }: AnsweredControl, report: R
 <h2>${number}</h2>
 <p class="lead">${title}. To be signed by: ${signOff}.</p>
 ${answers.map(
-  ({ question, found, text, plots, tables }) => html`<div class="answer">
+  ({ question, found, text, plots, tables, lacks }) => html`<div class="answer">
 <h3>${question}</h3>
 <p>${label(found, report.period)} ${text}</p>
+${gapNote(lacks, report)}
 ${plots.map(drawn)}
 ${tables.map((table) => drawnTable(table, report))}
 </div>`,
 )}
 </section>`
+}
+
+function gapNote(lacks: string | undefined, { gaps, evidence }: Report): Markup | undefined {
+  if (lacks === undefined || gaps.why !== undefined) return undefined
+  const questions = gaps.proved.get(lacks)
+  if (!questions || !evidence)
+    return html`<p class="small">This gap was verified, but the evidence does not prove it.</p>`
+  const until = gaps.untilMs === undefined ? '' : ` until ${minuteOf(gaps.untilMs)} UTC`
+  const types = questions.flatMap(({ type }) => type ?? [])
+  const changes = types.length < questions.length ? 'no membership change, and ' : ''
+  return html`<p class="small"><b>This gap is proved</b> in ${evidence.file}: the period has${until} ${changes}no entry of the types <code>${types.join(', ')}</code>.</p>`
+}
+
+function provedGaps({ controls, gaps, evidence }: Report): Markup | undefined {
+  const all = controls.flatMap(({ answers }) => answers.filter(({ found }) => found === 'gap'))
+  if (all.length === 0) return undefined
+  if (gaps.why !== undefined)
+    return html`<li>The gaps were verified, but no file proves them, because ${gaps.why}.</li>`
+  const proved = all.filter(({ lacks }) => lacks !== undefined && gaps.proved.has(lacks))
+  if (!evidence || proved.length === 0) return undefined
+  return html`<li>${evidence.file} proves the gap for ${proved.length} of the ${all.length} questions that no entry answers. For that, it contains the names of the sources and types in the ledger at that time.</li>`
 }
 
 function drawnTable({ title, head, rows, more }: Table, { evidence }: Report): Markup {
@@ -210,9 +233,10 @@ const brief = (text: string) => text.replaceAll(/([0-9a-f]{8})[0-9a-f]{24,}([0-9
 /** Times, numbers and names stay on one line. */
 const isShort = ({ length }: string) => length <= 18
 
-function integrity({ state, period, evidence }: Report): Markup {
+function integrity(report: Report): Markup {
+  const { state, period, evidence } = report
   const { size, root, cosigners, signedMs, policy } = state
-  const proven = evidence
+  const proven = evidence?.entries.size
     ? html`<li>${share(evidence)} ${evidence.entries.size === 1 ? 'is' : 'are'} proven in ${evidence.file}. The position, the time and the submitter's signature of each were verified.</li>`
     : ''
   return html`<section id="integrity">
@@ -220,8 +244,9 @@ function integrity({ state, period, evidence }: Report): Markup {
 <p>The following was verified with the ledger's trust policy when the report was created, without trusting the server that sent the data:</p>
 <ul>
 <li>A quorum of the validators has signed the ledger's checkpoint of ${size.toLocaleString('en')} records, by ${minuteOf(signedMs)} UTC: ${cosigners.join(', ')}. The signatures use ML-DSA (FIPS 204), which is designed to resist attacks by quantum computers.</li>
-<li>Every entry that was counted is included in this checkpoint. ${period.prunedToMs === undefined ? 'No record of the period is missing, and none was changed.' : 'None was changed, but pruned entries were not read.'}</li>
+<li>Every entry that was counted is included in this checkpoint. ${period.prunedToMs === undefined ? complete(period) : 'None was changed, but pruned entries were not read.'}</li>
 ${proven}
+${provedGaps(report)}
 </ul>
 <p>It does not show that an event is true, or that every event was reported. Each answer therefore names who reported the events.</p>
 <h3>Verify it yourself</h3>
@@ -232,6 +257,13 @@ ${evidence ? checks(evidence) : html`<p>No entry was cited, so there is nothing 
 ${evidence ? html`<tr><th scope="row">${evidence.file}, SHA-256</th><td><code>${evidence.sha256}</code></td></tr>` : ''}
 </table>
 </section>`
+}
+
+function complete({ unread }: Period): string {
+  const none = 'No record of the period is missing, and none was changed.'
+  return unread
+    ? `${none} Entries that no question concerns were counted from the index that the validators have signed.`
+    : none
 }
 
 function share({ entries: { size }, counted }: Proven): string {

@@ -20,6 +20,8 @@ export interface Answer {
   readonly tables: readonly Table[]
   /** The events on which the answer rests, the most important ones first. */
   readonly cited: readonly RecordedEvent[]
+  /** Of a gap: the group of events that is missing. */
+  readonly lacks?: string
 }
 
 /** The results in words. */
@@ -137,7 +139,7 @@ export class Asked {
   /** The answer if nothing was recorded. It is never a good one: the ledger cannot know what nobody reported. */
   gap(name: string): Answer {
     const text = `The ledger has no ${name} in this period. Either none occurred, or none was reported.`
-    return { found: 'gap', short: `no ${name} recorded`, text, plots: [], tables: [], cited: [] }
+    return { found: 'gap', short: `no ${name} recorded`, text, plots: [], tables: [], cited: [], lacks: name }
   }
 }
 

@@ -1,4 +1,4 @@
-/** Is the ledger itself unbroken, and has it convicted one of its own nodes? The blocks were verified when they were read. */
+/** Is the ledger itself unbroken, and has it convicted one of its own nodes? */
 import { EVIDENCE_EVENT_TYPE } from '../../../../src/ledger/evidence-event.ts'
 import { type Answer, type Asked, tableOf } from './answer.ts'
 import { coveredSteps } from './coverage.ts'
@@ -14,8 +14,11 @@ export function log(asked: Asked): Answer {
   const steps = coveredSteps(asked.period)
   const values = steps.labels.map(() => 0)
   for (const { ms, events } of sealed) values[steps.of(ms)!]! += events
-  const times = [Math.max(fromMs, foundedMs), ...sealed.map(({ ms }) => ms), Math.min(toMs, readToMs)]
-  const quiet = Math.max(...times.slice(1).map((ms, i) => ms - times[i]!))
+  const quiet = Math.max(
+    sealed[0]!.ms - Math.max(fromMs, foundedMs),
+    log.pauseMs,
+    Math.min(toMs, readToMs) - log.lastMs,
+  )
   const convicted = events.filter(
     ({ type, recordedMs }) => type === EVIDENCE_EVENT_TYPE && recordedMs >= fromMs && recordedMs < toMs,
   )

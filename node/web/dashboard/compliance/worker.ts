@@ -6,12 +6,14 @@ import { stepLightClient } from '../../../../src/light/client.ts'
 import { withProofs } from '../../../../src/light/proof-page.ts'
 import { TileSource } from '../../../../src/light/tile-source.ts'
 import { fetchRequest } from '../../../client/fetch-request.ts'
+import { nodeCall } from '../../../client/node-call.ts'
 import { serverFiles } from '../../../client/server-files.ts'
 import { builtInMap } from '../../../features/reports/controls/control-maps.ts'
 import { makeReport } from '../../../features/reports/make-report.ts'
 import { prunedNote, uncoveredPart } from '../../../features/reports/questions/coverage.ts'
 import { REPORT_FILES, renderReport } from '../../../features/reports/render-report.ts'
-import { atOneCheckpoint } from '../../../history/read-period.ts'
+import { closeLargeEpoch } from '../../../history/close-epoch.ts'
+import { atOneCheckpoint, MARGIN_MS } from '../../../history/read-period.ts'
 import { pageSuite } from '../../page-suite.ts'
 import type { Order, ShownReport, Update } from './messages.ts'
 
@@ -22,6 +24,8 @@ const send = (update: Update) => self.postMessage(update)
 
 async function make({ framework, fromMs, toMs, trusted }: Order): Promise<ShownReport> {
   const suite = pageSuite()
+  const call = nodeCall({ rpc: location.origin }, fetchRequest)
+  await closeLargeEpoch(call, toMs + MARGIN_MS)
   const read = atOneCheckpoint(serverFiles({ rpc: location.origin }, fetchRequest))
   const textOf = async (path: string) => {
     const bytes = await read(path)
@@ -34,14 +38,17 @@ async function make({ framework, fromMs, toMs, trusted }: Order): Promise<ShownR
     throw new Error('The node does not show the ledger that this browser has already verified.')
 
   const { policy } = trusted
-  let percent = -1
+  let [percent, step] = [-1, READING]
   const onProgress = (done: number, total: number) => {
     const reached = Math.floor((100 * done) / total)
-    if (reached > percent) send({ state: 'running', step: READING, share: reached / 100 })
+    if (reached !== percent) send({ state: 'running', step, share: reached / 100 })
     percent = reached
   }
   const log = { read, policy, suite, now: Date.now }
-  const made = await makeReport(log, builtInMap(framework), { fromMs, toMs }, onProgress)
+  const onSlow = (notice: string) => {
+    step = notice.replace(/\.$/, '')
+  }
+  const made = await makeReport(log, builtInMap(framework), { fromMs, toMs }, onProgress, { call, onSlow })
 
   send({ state: 'running', step: 'Verifying the evidence' })
   const [styles, proofPage] = await Promise.all([textOf('assets/report.css'), textOf('verify')])

@@ -1,0 +1,55 @@
+/**
+ * Which events a gate or a report needs. Reading any superset of them must give the verdict of reading all events, so a
+ * selection errs on the side of more.
+ */
+import { describesFile } from '../../src/ledger/event.ts'
+import type { Call } from '../client/complete-epochs.ts'
+import type { AuditEvent } from '../client/reader-types.ts'
+import { isAbbreviated } from './commits.ts'
+import type { Pair } from './epoch-index.ts'
+import type { RecordedEvent } from './recorded-event.ts'
+
+export interface Selection {
+  /** All events of such a source and type. */
+  readonly wants: (pair: Pair) => boolean
+  /** All events about this subject. */
+  readonly subject?: string
+  /** All events that describe a file. A failed report counts against a release under any type. */
+  readonly files?: boolean
+  /** The verdict relates events by their commits. */
+  readonly joinsCommits?: boolean
+}
+
+/** Lets a reader skip what a selection does not need. */
+export interface Narrowing {
+  /** Calls the node that serves the log. Static files have none. */
+  readonly call?: Call | undefined
+  readonly selection: Selection
+  /** Called once if many events are read because the index of the epochs cannot be used. */
+  readonly onSlow?: ((notice: string) => void) | undefined
+}
+
+export function isSelected({ wants, subject, files }: Selection, event: AuditEvent): boolean {
+  return event.subject === subject || (files === true && describesFile(event.data)) || wants(event)
+}
+
+export const NO_NODE = 'tiles and backups have no index of the epochs'
+export const ABBREVIATED =
+  'an event abbreviates its commit, and only all events tell whether that is ambiguous'
+
+export function needsAllEvents({ joinsCommits }: Selection, events: readonly RecordedEvent[]): boolean {
+  return joinsCommits === true && events.some(({ links }) => links.some(isAbbreviated))
+}
+
+/** So many take about a second to read. */
+const SLOW_EVENTS = 20_000
+
+/** Returns a function that counts the events of a full scan, and explains the scan once they are many. */
+export function slowNotice(why: string, onSlow: Narrowing['onSlow']): (events: number) => void {
+  let total = 0
+  return (events) => {
+    if (total < SLOW_EVENTS && total + events >= SLOW_EVENTS)
+      onSlow?.(`Reading is slow: every entry must be read, because ${why}.`)
+    total += events
+  }
+}
