@@ -92,6 +92,7 @@ async function dashboard(): Promise<void> {
     // The hash covers the paths of the inputs, which must not depend on where node_modules really is.
     preserveSymlinks: true,
     format: 'esm',
+    charset: 'utf8',
     target: 'es2022',
     jsx: 'automatic',
     jsxImportSource: 'preact',
@@ -111,8 +112,8 @@ async function dashboard(): Promise<void> {
 
 /** Writes `NAME.br`. Compressing this well would take a node too long for each request. */
 async function compress(name: string): Promise<void> {
-  // The highest quality, 11, saves another 2 % and takes three times as long.
-  const params = { [constants.BROTLI_PARAM_QUALITY]: 10 }
+  // The highest quality saves 2 % and takes three times as long. Only the dashboard has a size limit.
+  const params = { [constants.BROTLI_PARAM_QUALITY]: name.startsWith('dist/dashboard/') ? 11 : 10 }
   await writeFile(path(`${name}.br`), await promisify(brotliCompress)(await readFile(path(name)), { params }))
 }
 

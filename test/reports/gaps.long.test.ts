@@ -43,7 +43,9 @@ describe('the readers of a ledger with epochs', function () {
   }
 
   before(async () => {
-    cluster = await startCluster({ token: { name: 'ci', role: 'submitter', sources: ['*'], types: ['gate.*'] } })
+    cluster = await startCluster({
+      token: { name: 'ci', role: 'submitter', sources: ['*'], types: ['gate.*'] },
+    })
     const needs = [{ phase: 'test', evidence: 'successful test' }]
     await writeFile(path('gate.json'), JSON.stringify({ workloads: [{ name: 'w', subjects: ['*'], needs }] }))
     await writeFile(path('policy'), cluster.policy)

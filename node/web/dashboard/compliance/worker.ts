@@ -1,5 +1,4 @@
 /** Makes the report of `qat report` in a thread of its own, from the files of the log, which it verifies. */
-import { zipSync } from 'fflate'
 import { fromUtf8 } from '../../../../src/bytes.ts'
 import { errorCode, errorMessage, isSendersFault } from '../../../../src/errors.ts'
 import { stepLightClient } from '../../../../src/light/client.ts'
@@ -15,6 +14,7 @@ import { REPORT_FILES, renderReport } from '../../../features/reports/render-rep
 import { closeLargeEpoch } from '../../../history/close-epoch.ts'
 import { atOneCheckpoint, MARGIN_MS } from '../../../history/read-period.ts'
 import { pageSuite } from '../../page-suite.ts'
+import { archiveOf } from './archive.ts'
 import type { Order, ShownReport, Update } from './messages.ts'
 
 const CITED_SHOWN = 100
@@ -71,7 +71,7 @@ async function make({ framework, fromMs, toMs, trusted }: Order): Promise<ShownR
     uncovered: uncoveredPart(period),
     proven: made.evidence?.entries ?? new Map(),
     cited: made.evidence?.cited ?? 0,
-    archive: new Blob([zipSync(files) as Uint8Array<ArrayBuffer>], { type: 'application/zip' }),
+    archive: await archiveOf(files),
   }
 }
 
