@@ -2,13 +2,15 @@
  * Compares one validator that has a long past of events in batches with one that has a short past. A single node waits for
  * no peer, so the cost of its store shows most clearly.
  */
-import { readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
+import { mkdir, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { openLayout } from '../../node/devnet/layout.ts'
 import { FILES } from '../../node/folder/layout.ts'
 import { SCRUB_SHARE } from '../../node/ledger/scrub/scrubber.ts'
 import { Throttle } from '../../node/ledger/scrub/throttle.ts'
 import { systemClock } from '../../node/platform/clock.ts'
+import { Archiver, archiveAll } from '../../node/store/archiver.ts'
 import { BLOCKS_FOLDER } from '../../node/store/block-files.ts'
 import { LedgerStore } from '../../node/store/ledger-store.ts'
 import { openStoreFolder } from '../../node/store/open-store.ts'
@@ -66,6 +68,7 @@ export async function flatCost(options: FlatCostOptions): Promise<Pick<Conclusio
       proofRatio: ratio('proveP50Ms'),
       restartReadyMs: large.restartReadyMs,
       restartAfterKillMs: large.restartAfterKillMs,
+      archivedDiskPerEvent: await archivedDisk(options),
       failed: small.failed + large.failed,
     },
     tables: [
@@ -79,20 +82,23 @@ export async function flatCost(options: FlatCostOptions): Promise<Pick<Conclusio
   }
 }
 
-/** Writes the past unless it is there, and lets the node's features read it. */
+/** Writes what is missing of the past, and lets the node's features read it. */
 async function prepare(events: number, { data, port, line, onClose }: FlatCostOptions): Promise<void> {
   const dir = join(data, `${events}`)
   if (!(await stat(join(dir, MADE)).catch(() => false))) {
-    await rm(dir, { recursive: true, force: true })
+    let signed = 0
     const before = (await diskBytesOf(process.pid)) ?? Number.NaN
     await foundWithPast({
       ...{ layout: { dir, nodes: 1, port }, present: 1, line },
       ...{ entries: Math.ceil(events / BATCH32.events), blockEntries: BLOCK_ENTRIES },
       entryBytes: BYTES_PER_ENTRY,
-      pastEntry: (number, signer) => benchEntry(`past-${number}`, signer, BATCH32),
+      pastEntry(number, signer) {
+        signed += BATCH32.events
+        return benchEntry(`past-${number}`, signer, BATCH32)
+      },
     })
     const made: Made = {
-      pastBytesPerEvent: round((((await diskBytesOf(process.pid)) ?? 0) - before) / events),
+      pastBytesPerEvent: round((((await diskBytesOf(process.pid)) ?? 0) - before) / signed),
     }
     await writeFile(join(dir, MADE), JSON.stringify(made))
   }
@@ -120,7 +126,7 @@ async function measure(events: number, { data, seconds, clients, line, onClose }
   const remove = () => rm(dir, { recursive: true, force: true })
   onClose(remove)
   await copyShared(kept, dir)
-  const besideBlocks = await bytesIn(dir, (path) => !path.includes(join(FILES.store, BLOCKS_FOLDER)))
+  const besideBlocks = await bytesBesideBlocks(dir)
   const cluster = await BenchCluster.start({ dir, readyMs: READY_MS })
   onClose(() => cluster.stop())
   const { name, dir: folder } = cluster.nodes[0]!
@@ -154,8 +160,32 @@ async function measure(events: number, { data, seconds, clients, line, onClose }
   }
 }
 
-async function inStore<T>(folder: string, work: (store: LedgerStore) => Promise<T>): Promise<T> {
-  const kv = await openStoreFolder(join(folder, FILES.store), { create: false })
+/** The local bytes for each event of the short past after its blocks have moved to an archive, which copies them all. */
+async function archivedDisk({ data, small }: FlatCostOptions): Promise<number> {
+  const dir = join(data, 'run')
+  await copyShared(join(data, `${small}`), dir)
+  const [node] = (await openLayout({ dir })).nodes
+  const archive = join(dir, 'archive')
+  await mkdir(archive)
+  const archiving = (store: LedgerStore) =>
+    archiveAll(new Archiver(store, { node: node!.name, keepBytes: 0 }))
+  await inStore(node!.dir, archiving, archive)
+  const isFreed = (await bytesIn(node!.dir)) < (await bytesIn(archive))
+  const bytes = await bytesBesideBlocks(node!.dir)
+  await rm(dir, { recursive: true })
+  return isFreed ? round(bytes / small) : Number.NaN
+}
+
+function bytesBesideBlocks(dir: string): Promise<number> {
+  return bytesIn(dir, (path) => !path.includes(join(FILES.store, BLOCKS_FOLDER)))
+}
+
+async function inStore<T>(
+  folder: string,
+  work: (store: LedgerStore) => Promise<T>,
+  archive?: string,
+): Promise<T> {
+  const kv = await openStoreFolder(join(folder, FILES.store), { create: false, archive })
   try {
     return await work(await LedgerStore.open(kv, await readFile(join(folder, FILES.genesis))))
   } finally {

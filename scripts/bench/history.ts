@@ -39,7 +39,7 @@ const TERM = 1
 /** Entries signed at a time: enough to fill the thread pool while the previous block is written. */
 const SIGNED_AT_ONCE = 32
 
-/** Writes the history. Returns the size of the tree after it. */
+/** Writes the history, or the rest of one that was interrupted. Returns the size of the tree after it. */
 export async function writeHistory(options: HistoryOptions): Promise<number> {
   const { genesis, nodes, entries, blockEntries, entry, onProgress } = options
   const proposer = nodes[0]!
@@ -52,7 +52,7 @@ export async function writeHistory(options: HistoryOptions): Promise<number> {
     // All nodes have cosigned the end, so the promises in one store are valid for all.
     await store.log.put({ hardState: { term: TERM, vote: undefined, abstains: true } })
     let written: Promise<void> = Promise.resolve()
-    for (let done = 0; done < entries; ) {
+    for (let done = store.tip.height * blockEntries; done < entries; ) {
       const count = Math.min(blockEntries, entries - done)
       const signed = await signAll(count, (i) => entry(done + i))
       await written
