@@ -79,7 +79,7 @@ func (k noteKey) verify(c Checkpoint, line []byte) (uint64, error) {
 
 func (k noteKey) verifies(c Checkpoint, timestamp uint64, signature []byte) bool {
 	if k.algorithm == typeEd25519Cosignature {
-		return len(k.public) == ed25519.PublicKeySize &&
+		return isEd25519Key([]byte(k.public)) &&
 			ed25519.Verify([]byte(k.public), fmt.Appendf(nil, "cosignature/v1\ntime %d\n%s", timestamp, c), signature)
 	}
 	if len(k.name) > math.MaxUint8 || len(c.Origin) > math.MaxUint8 {
