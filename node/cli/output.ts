@@ -6,19 +6,26 @@ import { jsonWith } from '../platform/text.ts'
 import { EXIT } from './exit.ts'
 
 let needed = true
+let isStream = false
 
 /**
  * Ends the process with an error if results cannot be written, for example because the disk is full. A closed pipe is
- * no error, as in `qat query | head`. Failed writes to standard error are ignored.
+ * no error, and the command goes on to its verdict: `qat verify … | head` must not exit with 0 for a false proof. Failed
+ * writes to standard error are ignored.
  */
 export function watchOutput(): void {
   process.stderr.on('error', () => undefined)
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
     if (!needed) return
-    if (error.code === 'EPIPE') process.exit(EXIT.ok)
+    if (error.code === 'EPIPE') return isStream ? process.exit(EXIT.ok) : goOnWithoutOutput()
     process.stderr.write(`qat: The result could not be written to standard output: ${error.message}\n`)
     process.exit(EXIT.refused)
   })
+}
+
+/** For commands that stream lines and give no verdict. They end when their reader does, as in `qat watch | head`. */
+export function endWithReader(): void {
+  isStream = true
 }
 
 /** For long-running commands, such as a node. They continue if their output cannot be written. */

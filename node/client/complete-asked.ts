@@ -67,7 +67,7 @@ export function checkAnswered(asked: Asked, answered: Inquiry | undefined): void
     'The proof answers another question.',
     `You asked for ${describeQuestion(question)}, ${describePeriod({ from, to })}.`,
     `It lists ${describeQuestion(first!)}${more}, ${describePeriod(answered)}.`,
-  ].join('\n')
+  ].join(' ')
   throw new OperationError('verification-failed', message, { step: 'other-question' })
 }
 

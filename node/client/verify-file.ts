@@ -186,7 +186,7 @@ function notJudged(
 ): OperationError {
   const older = earlier.length > 0 ? ` (try ${earlier.join(' or ')})` : ''
   const tree = existsSync(treeDirectory(policy))
-    ? `\nThe hashes in ${treeDirectory(policy)} did not help. To repair or renew them: qat policy update --policy ${policy}`
+    ? `. The hashes in ${treeDirectory(policy)} did not help. To repair or renew them: qat policy update --policy ${policy}`
     : ''
   const sentences = {
     policy: `The policy ${policy} cannot decide the proof in ${dir}. ${reason} Use the policy from the time of the proof${older}, or get a proof for this policy: qat prove ID --policy ${policy}${tree}`,

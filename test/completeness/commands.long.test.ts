@@ -90,7 +90,7 @@ describe('proofs of completeness from a node', function () {
         path('policy'),
         ...other,
       ])
-      assert.deepEqual([exit, message.split('\n')[0]], [1, 'The proof answers another question.'])
+      assert.deepEqual([exit, message.split('.')[0]], [1, 'The proof answers another question'])
     }
   })
 

@@ -227,6 +227,11 @@ describe('qat verify', () => {
     }
   })
 
+  it('fails for a false proof also if nobody reads its output, as with "| head"', async () => {
+    const args = ['verify', path(good), path('other-entry'), '--policy', path(trusted)]
+    assert.equal((await qat(args, { during: (child) => child.stdout?.destroy() })).code, 1)
+  })
+
   it('does not block on a pipe in the folder of a proof', async () => {
     await cp(path(good), path('piped'), { recursive: true })
     await rm(path('piped', BUNDLE_FILES.entry))

@@ -18,7 +18,7 @@ import { counted, printable } from '../../platform/text.ts'
 import { Alerts } from '../alerts.ts'
 import { EXIT } from '../exit.ts'
 import { addFilterOptions, filterOf, type GlobalOptions, positiveSeconds, tokensOption } from '../options.ts'
-import { printJson, printText } from '../output.ts'
+import { endWithReader, printJson, printText } from '../output.ts'
 import { stopRequest } from '../stop-request.ts'
 import { claimLines, entryJson, summarizeJson } from '../text/entry.ts'
 
@@ -112,6 +112,7 @@ async function light(places: readonly string[], options: Options): Promise<void>
   const filter = filterOf(options)
   const isWanted = options.entries || Object.keys(filter).length > 0
   const keeper = options.checkpoints === undefined ? undefined : new CheckpointKeeper(options.checkpoints)
+  if (!once) endWithReader()
   const stopped = stopRequest()
   for (;;) {
     alerts.startRound()

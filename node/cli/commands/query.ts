@@ -18,7 +18,7 @@ import {
   tokenOption,
   wholeNumber,
 } from '../options.ts'
-import { printJson, printText } from '../output.ts'
+import { endWithReader, printJson, printText } from '../output.ts'
 import { policyOption, type ReadTarget, readEntries, sayVerified } from '../read-entries.ts'
 import { ENTRY_COLUMNS, entryCells, entryJson } from '../text/entry.ts'
 import { checkRange, fromTime, toTime } from '../time-options.ts'
@@ -91,6 +91,7 @@ async function query(options: Options): Promise<void> {
   checkRange(options.from, options.to)
   checkRange(options.eventFrom, options.eventTo, 'event-')
   const wanted = options.all ? INDEX_MAX : options.limit
+  endWithReader()
   let shown = 0
   const { columns, cells } = layoutOf(options)
   const how = { wanted, linearizable: options.linearizable === true, showsStatus: true }

@@ -15,7 +15,7 @@ import {
   tokenOption,
   wholeNumber,
 } from '../options.ts'
-import { printJson, printText, printWarning } from '../output.ts'
+import { endWithReader, printJson, printText, printWarning } from '../output.ts'
 import { stopRequest } from '../stop-request.ts'
 import { claimLines, summarizeJson } from '../text/entry.ts'
 
@@ -59,6 +59,7 @@ export function addWatchCommand(program: Command): void {
 
 async function watch(options: Options): Promise<void> {
   const { rpc, topics, since: from, json } = options
+  endWithReader()
   const stop = new AbortController()
   void stopRequest().then(() => stop.abort())
   const onOpen = () => {
