@@ -132,6 +132,10 @@ export function* containers(): Generator<Case> {
     'after other data': holding(zip(files, { prefix: 'PK data' })),
     'with a name twice': holding(zip([{ name: ENTRY, content: entry({ id: 'other' }) }, ...files])),
     'with two proofs': holding(zip([...listed(bundle, {}, 'a/'), ...listed(bundle, {}, 'b/')])),
+    'with a policy in another place': holding(zip([...files, { name: 'a/policy', content: POLICY }])),
+    'with another file that is encrypted': holding(
+      zip([...files, { name: 'other', content: 'x', flags: 1 }]),
+    ),
     'two directories deep': holding(zip(listed(bundle, {}, 'a/b/'))),
     'whose headers differ': withFirst({ localName: ENTRY.toUpperCase() }),
     'with a wrong checksum': withFirst({ crc: 1 }),

@@ -104,6 +104,19 @@ export function* policies(): Generator<Case> {
     policy: `\ufeff${POLICY.replaceAll('\n', '\r\n')}`,
   })
   yield valid('saved in UTF-16', { ...good, policy: Buffer.from(`\ufeff${POLICY}`, 'utf16le') })
+  yield valid('saved in UTF-16 without a byte order mark', {
+    ...good,
+    policy: Buffer.from(POLICY, 'utf16le'),
+  })
+  const falseOtherLog = broken(line('other.example', keyOf('other'), tree.checkpoint, SIGNED))
+  yield valid(
+    'false line by the log of another ledger',
+    under(
+      /^/,
+      `log ${verifierKey('other.example', keyOf('other'))}\n`,
+      tree.bundle(place, [...tree.lines(), falseOtherLog]),
+    ),
+  )
   yield valid('saved without the last newline', under(/\n$/, ''))
   yield malformed(
     'cut off within the name of its quorum',

@@ -75,6 +75,7 @@ export function* records(): Generator<Case> {
     'submitter added by a change': { ...byLate, submitter: added.index },
     'literal pattern and empty run': from(6, entry(permitted, narrow)),
     change: added,
+    'change that names another ledger': foreign,
     seal: { index: first!.seal!, genesis: 0, seal: first!.seal },
     'genesis record': { index: 0, genesis: 0, seal: 8 },
     'seal three times the skew after the cosignatures': skewed!,

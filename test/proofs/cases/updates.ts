@@ -170,6 +170,9 @@ export function* updates(): Generator<Case> {
     'bad-policy',
   )
 
+  const demoted = history([{ put: submitterRecord('bob', ci) }])
+  yield undecided('submitter in the place of a validator', demoted.by([ada, bob]), 'quorum-not-met')
+
   const [a, b, c] = [hybrid(ada), hybrid(bob), hybrid(cy)]
   const becoming = history([put(a)], [put(b)], [put(c)])
   yield valid('ledger becomes hybrid', becoming.by([a, b]))
