@@ -122,6 +122,7 @@ func cutLocalFile(data []byte, central *zip.FileHeader, offset int64) (packed, r
 	}
 	return packed, rest, string(data[localHeaderBytes:nameEnd]) == central.Name &&
 		le.Uint16(data[6:]) == central.Flags && le.Uint16(data[8:]) == central.Method &&
+		le.Uint16(data[10:]) == central.ModifiedTime && le.Uint16(data[12:]) == central.ModifiedDate &&
 		le.Uint32(sums) == central.CRC32 && uint64(le.Uint32(sums[4:])) == central.CompressedSize64 &&
 		uint64(le.Uint32(sums[8:])) == central.UncompressedSize64
 }
