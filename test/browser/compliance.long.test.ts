@@ -124,6 +124,7 @@ describe('the Compliance page', function () {
   it('calls the report incomplete if entries were pruned', async () => {
     const start = await make()
     await page.context().route('**/tile/entries/000', (route) => route.fulfill({ status: 404 }))
+    await page.context().route('**/minimum-index', (route) => route.fulfill({ body: '256' }))
     await start()
     await page.waitForSelector('[role=alert] >> text=This report is incomplete')
     assert.equal(await page.locator('main [data-tone=verified]').count(), 0)

@@ -50,7 +50,7 @@ export async function proveGaps(
   const from = Math.max(0, Math.min(period.fromMs, ...times))
   const to = Math.min(Math.max(period.toMs - 1, ...times) + 1, index.last.after)
   if (to <= period.fromMs || times.some((ms) => ms >= to))
-    return unproved('the newest entries are in no closed epoch yet ("qat report" closes it)')
+    return unproved('the newest entries are in no closed epoch yet')
   const questions = new Map<string, Question>()
   const add = (more: readonly Question[]): boolean => {
     const fresh = more

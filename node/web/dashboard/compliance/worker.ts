@@ -11,7 +11,7 @@ import { builtInMap } from '../../../features/reports/controls/control-maps.ts'
 import { makeReport } from '../../../features/reports/make-report.ts'
 import { prunedNote, uncoveredPart } from '../../../features/reports/questions/coverage.ts'
 import { REPORT_FILES, renderReport } from '../../../features/reports/render-report.ts'
-import { closeLargeEpoch } from '../../../history/close-epoch.ts'
+import { closeEpochBefore } from '../../../history/close-epoch.ts'
 import { atOneCheckpoint, MARGIN_MS } from '../../../history/read-period.ts'
 import { pageSuite } from '../../page-suite.ts'
 import { archiveOf } from './archive.ts'
@@ -25,7 +25,7 @@ const send = (update: Update) => self.postMessage(update)
 async function make({ framework, fromMs, toMs, trusted }: Order): Promise<ShownReport> {
   const suite = pageSuite()
   const call = nodeCall({ rpc: location.origin }, fetchRequest)
-  await closeLargeEpoch(call, toMs + MARGIN_MS)
+  await closeEpochBefore(call, toMs + MARGIN_MS)
   const read = atOneCheckpoint(serverFiles({ rpc: location.origin }, fetchRequest))
   const textOf = async (path: string) => {
     const bytes = await read(path)
