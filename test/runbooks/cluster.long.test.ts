@@ -288,6 +288,8 @@ describe('the runbook of each alert about a cluster', function () {
       'epoch-differs',
       // test/recovery/from-archive.long.test.ts follows its runbook.
       'history-invalid',
+      // test/long-term/commands.long.test.ts causes it.
+      'time-stamp-late',
     ]
     const missing = [...rules, ...Object.keys(BUILT_IN)].filter(
       (name) => !rehearsed.has(name) && !elsewhere.includes(name),

@@ -18,6 +18,7 @@ import {
   refusedReading,
   sourceReading,
   storeReading,
+  timeStampReading,
   webhooksReading,
 } from './readings.ts'
 
@@ -25,6 +26,7 @@ const METERS = [
   'submissions_total',
   'epoch_overdue_seconds',
   'epochs_differing',
+  'tsa_overdue_seconds',
   'qkd_certificate_end_timestamp_seconds',
   'qkd_qber',
   'qkd_link_state',
@@ -73,6 +75,7 @@ export class OwnReadings {
     )
     const [overdue] = measured.epoch_overdue_seconds
     if (overdue) own.push(...epochReadings(name, overdue.value, measured.epochs_differing[0]!.value))
+    own.push(...measured.tsa_overdue_seconds.map((each) => timeStampReading(name, each)))
     const [waiting] = measured.webhook_waiting
     if (waiting) own.push(webhooksReading(name, waiting.value, measured.webhook_waiting_seconds[0]!.value))
     const { endings, nodes, store, archiveStart } = reader.view().cluster

@@ -196,6 +196,18 @@ export function sourceReading(node: string, { name, seconds, reason = '' }: Sour
   }
 }
 
+export function timeStampReading(node: string, { labels, value: seconds }: MeterValue): Reading {
+  const authority = String(labels.authority).slice(0, NAME_SHOWN)
+  const text = `${node} has waited ${s(seconds)} for a time stamp by ${authority}. The node's log says why.`
+  return {
+    rule: 'time-stamp-late',
+    subject: `${node} ${authority}`,
+    value: seconds,
+    lastedMs: 1_000 * seconds,
+    text,
+  }
+}
+
 /** Meters of mirrors, with a value for each. */
 export type MirrorMeters = Readonly<
   Record<

@@ -113,6 +113,13 @@ export const BUILT_IN = builtIn({
     severity: 'critical',
     judge: 'node',
   },
+  'time-stamp-late': {
+    watches: 'how long a time stamp by an outside authority has been due',
+    threshold: 21_600,
+    unit: 's',
+    severity: 'warning',
+    judge: 'node',
+  },
   'certificate-ends': {
     watches: "warnings 60, 30 and 7 days before a node's certificate expires, and after it has expired",
     threshold: 60,

@@ -1,5 +1,7 @@
 /** RFC 3161 time stamps as a feature of a node: outside authorities confirm when its certificates existed. */
+import { join } from 'node:path'
 import { STAMP_EVENTS } from '../../../src/light/anchors.ts'
+import { FILES, FolderError } from '../../folder/layout.ts'
 import { feature } from '../../plugin/feature.ts'
 import { DEFAULT_INTERVAL_SECONDS, TimestampsConfig } from './config.ts'
 import { Stamping } from './stamping.ts'
@@ -26,6 +28,11 @@ export const timestamps = feature({
     let running: Promise<void> | undefined
     return {
       start(signal) {
+        if (kernel.sources.length > 0) {
+          const path = join(kernel.dir, FILES.config)
+          const message = `${path} is not usable: An observer cannot get time stamps, because it may be behind. Move "timestamps" to a member of the ledger.`
+          throw new FolderError('folder-damaged', message, { path })
+        }
         running = stamping.run(signal)
       },
       close: () => running,

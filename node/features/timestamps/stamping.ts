@@ -25,6 +25,8 @@ interface Schedule {
   readonly backoff: Backoff
   /** By the monotonic clock, so that a jump of the time delays no stamp. */
   dueMs: number
+  /** When the next stamp was first due. Retries do not move it. */
+  owedMs: number
 }
 
 /** Public authorities block clients that ask too often. */
@@ -45,13 +47,14 @@ export class Stamping {
   readonly #failures
 
   constructor(kernel: Kernel, authorities: readonly Authority[], intervalMs: number) {
-    const { meters } = kernel
+    const { meters, clock } = kernel
     this.#kernel = kernel
     this.#intervalMs = intervalMs
     this.#schedules = authorities.map((authority) => ({
       authority,
       backoff: new Backoff(RETRY_MS),
       dueMs: 0,
+      owedMs: clock.elapsed(),
     }))
     this.#stampedAt = meters.gauge(
       'tsa_last_success_timestamp_seconds',
@@ -61,6 +64,15 @@ export class Stamping {
     this.#failures = meters.counter('tsa_failures_total', 'Requests for a time stamp that failed', [
       'authority',
     ])
+    const overdue = meters.gauge(
+      'tsa_overdue_seconds',
+      'How long the next time stamp by an authority has been due',
+      ['authority'],
+    )
+    meters.onCollect(async () => {
+      for (const { authority, owedMs } of this.#schedules)
+        overdue.set({ authority: authority.name }, Math.max(0, clock.elapsed() - owedMs) / 1_000)
+    })
     for (const { name } of authorities) {
       this.#stampedAt.set({ authority: name }, 0)
       this.#failures.inc({ authority: name }, 0)
@@ -103,6 +115,7 @@ export class Stamping {
       if (!last) continue
       const lastMs = Math.min(Date.parse(String(last.time)), clock.now())
       schedule.dueMs = clock.elapsed() + this.#intervalMs - (clock.now() - lastMs)
+      schedule.owedMs = schedule.dueMs
       this.#stampedAt.set({ authority }, lastMs / 1_000)
     }
   }
@@ -132,6 +145,7 @@ export class Stamping {
         this.#stampedAt.set({ authority }, clock.now() / 1_000)
         schedule.backoff.reset()
         schedule.dueMs = clock.elapsed() + this.#intervalMs
+        schedule.owedMs = schedule.dueMs
       } catch (error) {
         if (signal.aborted) return
         this.#failures.inc({ authority })
