@@ -19,12 +19,15 @@ import { OperationError } from '../platform/operation-error.ts'
 import { findStamps } from './find-stamps.ts'
 import { readReply, sizeOf } from './replies.ts'
 import { ask, type Target } from './rpc.ts'
+import type { Platform } from './session.ts'
 
 export interface Anchoring {
   /** A checkpoint that the verifier has saved. */
   readonly at?: Checkpoint | undefined
   /** Adds time stamps that cover the entries. */
   readonly timeStamp?: boolean | undefined
+  /** Its verifier of tokens, if it has one, keeps corrupt tokens out of the proof. */
+  readonly platform: Pick<Platform, 'tokenCheck'>
 }
 
 export interface Anchored {
@@ -35,12 +38,12 @@ export interface Anchored {
 
 /**
  * Adds the anchors to a proof. Those that `files` has already, from an older proof, get new paths. Every path is verified
- * here, but no token. Throws OperationError.
+ * here, but no token's authority. Throws OperationError.
  */
 export async function withAnchors(
   node: Target,
   files: ProofFiles,
-  { at, timeStamp }: Anchoring,
+  { at, timeStamp, platform }: Anchoring,
 ): Promise<Anchored> {
   const older = files[ANCHORS_FILE] ? decodeAnchors(files[ANCHORS_FILE]) : []
   const handed = readProofFiles(files, 'The proof', (name) => name)
@@ -58,13 +61,18 @@ export async function withAnchors(
     const message = `The ledger recorded ${what} after the checkpoint, which has ${at.size} leaves. Give a later checkpoint, or ${instead}.`
     throw new OperationError('not-found', message, { index })
   }
-  const stamps = timeStamp ? await findStamps(node, lastIndex(last), last.records?.seal.seal.time) : []
+  const checkToken = timeStamp ? (await platform.tokenCheck?.())?.() : undefined
+  const stamps = timeStamp
+    ? await findStamps(node, lastIndex(last), last.records?.seal.seal.time, checkToken)
+    : []
   if (timeStamp && stamps.length === 0) {
     const message = `No time stamp covers ${what} yet. A node records one a day if its qat.yaml has "timestamps". Retry after the next one, or ${instead}.`
     throw new OperationError('not-found', message, { index })
   }
   const ofStamp = (stamp: Stamp) => ({ ...certifiedTree(stamp.certificate), stamp })
   const wanted = new Map<string, Omit<Anchor, 'path'>>()
+  // If there are too many, the oldest are worth the most.
+  older.sort((a, b) => a.size - b.size)
   for (const anchor of [...(at ? [at] : []), ...stamps.map(ofStamp), ...older] as Omit<Anchor, 'path'>[]) {
     const name = `${anchor.size} ${anchor.stamp ? toHex(anchor.stamp.token) : ''}`
     if (!wanted.has(name) && wanted.size < ANCHORS_MAX) wanted.set(name, anchor)

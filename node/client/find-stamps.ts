@@ -1,9 +1,9 @@
-/** Finds the time stamps that nodes have recorded as events. It verifies no token. */
+/** Finds the time stamps that nodes have recorded as events. */
 import { toHex } from '../../src/bytes.ts'
 import { isSendersFault } from '../../src/errors.ts'
 import { formatInstant, isObject, type JsonObject } from '../../src/json.ts'
 import { certifiedTree, readStamp, STAMP_EVENTS, type Stamp } from '../../src/light/anchors.ts'
-import { imprintOf } from '../../src/light/standing.ts'
+import { imprintOf, type TokenCheck } from '../../src/light/standing.ts'
 import { ownEvent } from '../api/own-event.ts'
 import { entryPages } from './entry-pages.ts'
 import type { Target } from './rpc.ts'
@@ -22,11 +22,13 @@ interface Recorded {
  * The first and the newest stamp of each authority that cover leaf `index`. The first gives the closest time. The newest
  * still counts when the key or the algorithm of the first is no longer trusted.
  * @param sealedMs when that leaf was recorded, if that is known
+ * @param checkToken only its errors matter: one false token would make the whole proof invalid
  */
 export async function findStamps(
   node: Target,
   index: number,
   sealedMs: number | undefined,
+  checkToken: TokenCheck | undefined,
 ): Promise<Stamp[]> {
   const stamps: Stamp[] = []
   const since = sealedMs === undefined ? {} : { from: formatInstant(sealedMs) }
@@ -36,7 +38,7 @@ export async function findStamps(
     for await (const token of ownEvents(node, { type: STAMP_EVENTS.token, order, ...since })) {
       const { authority, size } = token.data
       if (typeof size !== 'number' || size <= index) continue
-      const stamp = authorities.has(authority) ? undefined : await stampOf(node, token)
+      const stamp = authorities.has(authority) ? undefined : await stampOf(node, token, checkToken)
       if (stamp && certifiedTree(stamp.certificate).size === size) {
         authorities.add(authority)
         stamps.push(stamp)
@@ -51,6 +53,7 @@ export async function findStamps(
 async function stampOf(
   node: Target,
   { node: recorder, subject, data }: Recorded,
+  checkToken: TokenCheck | undefined,
 ): Promise<Stamp | undefined> {
   const parts = new Map<unknown, unknown>()
   for await (const part of ownEvents(node, { type: STAMP_EVENTS.certificate, subject, order: 'asc' }))
@@ -58,7 +61,9 @@ async function stampOf(
   const certificate = Array.from({ length: parts.size }, (_, i) => parts.get(i + 1)).join('')
   try {
     if (toHex(imprintOf(certificate)) !== subject) return undefined
-    return readStamp({ certificate, token: data.token ?? null, chain: data.chain ?? null })
+    const stamp = readStamp({ certificate, token: data.token ?? null, chain: data.chain ?? null })
+    checkToken?.(stamp, imprintOf(certificate))
+    return stamp
   } catch (error) {
     if (isSendersFault(error)) return undefined
     throw error

@@ -6,6 +6,7 @@ import { ANCHORS_FILE, type ProofFiles } from '../../src/light/handed-proof.ts'
 import { type Compromised, cosignerKeyId, type TokenCheck } from '../../src/light/standing.ts'
 import type { Checkpoint } from '../../src/notes/checkpoint.ts'
 import { parsePolicy } from '../../src/notes/policy.ts'
+import { gatewayName } from '../api/own-event.ts'
 import { OperationError } from '../platform/operation-error.ts'
 
 export interface CompromisedKey {
@@ -26,6 +27,7 @@ export interface Knowledge {
 export interface LongTerm extends Omit<Knowledge, 'compromised'> {
   readonly anchors: readonly Anchor[]
   readonly compromised: Compromised
+  readonly submitters: Compromised
 }
 
 /** The codes of a proof that may be true, but that this knowledge cannot confirm, with the input that they are about. */
@@ -59,7 +61,12 @@ export function longTermOf(
     for (const each of [key, keyIdOf(key, policy)])
       since.set(each, Math.min(sinceMs, since.get(each) ?? sinceMs))
   }
-  return { checkpoint, checkToken, anchors, compromised: since }
+  // Whoever has the keys of a node can also sign events as its gateway.
+  const names = new Set(witnessesOf(since.size > 0 ? policy : undefined).map(({ name }) => name))
+  const gateways = [...since].flatMap(([key, ms]) =>
+    names.has(key) ? [[gatewayName(key), ms] as const] : [],
+  )
+  return { checkpoint, checkToken, anchors, compromised: since, submitters: new Map(gateways) }
 }
 
 /** A misspelled name must not pass for a key on which the proof does not rest. */

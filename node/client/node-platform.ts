@@ -14,7 +14,7 @@ export const NODE_PLATFORM: Platform = {
   async tokenCheck() {
     const { readRoots, verifyToken } = await import('../crypto/time-stamp-token.ts')
     return (pem) => {
-      const roots = readRoots(pem)
+      const roots = pem === undefined ? [] : readRoots(pem)
       return (stamp, imprint) => {
         const result = verifyToken(stamp, imprint, roots, Date.now())
         if ('reason' in result) return result

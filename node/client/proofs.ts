@@ -40,7 +40,7 @@ export async function prove(
   const at = parsed('at', options.at, readSavedCheckpoint)
   const suite = await platform.suite()
   const { timeoutMs = PROVE_MS, timeStamp } = options
-  const how = { suite, timeoutMs, at, timeStamp, trusted: policy && parsePolicy(policy.text) }
+  const how = { suite, timeoutMs, at, timeStamp, platform, trusted: policy && parsePolicy(policy.text) }
   const { files, ids, confirm } = await atOneNode(target, (node) => fetchProof(node, selection, how))
   const checking = { suite, signal: target.signal, complete: completeIn(files) }
   const { complete } = await checkReceived(

@@ -53,8 +53,8 @@ export interface Platform {
   readonly send?: Send
   suite(): Promise<SignatureSuite>
   inflate(): Promise<Inflate>
-  /** Loads the verifier of time stamps, which takes the roots in PEM. Browsers have none. */
-  readonly tokenCheck?: () => Promise<(roots: string) => TokenCheck>
+  /** Loads the verifier of time stamps, which takes the roots in PEM. Without roots, no token counts. Browsers have none. */
+  readonly tokenCheck?: () => Promise<(roots?: string) => TokenCheck>
   readonly request?: typeof httpRequest
 }
 

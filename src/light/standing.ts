@@ -18,7 +18,7 @@ import { type Anchor, certifiedTree, type Stamp, verifyAnchor } from './anchors.
 import { type ChainedBundle, type ReadBundle, readBundle } from './bundle.ts'
 import { policySequence, validatorsQuorum } from './next-policy.ts'
 import { signedFirst } from './signed-first.ts'
-import { type FollowedChange, followChanges } from './updates.ts'
+import { type FollowedChange, followChanges, type PolicyUpdate } from './updates.ts'
 import {
   due,
   type Proven,
@@ -47,6 +47,8 @@ export interface Doubts {
   /** With it, an entry needs a time stamp. */
   readonly checkToken?: TokenCheck | undefined
   readonly compromised: Compromised
+  /** The same by the names of submitters, for those whose key ids the verifier does not know. */
+  readonly submitters: Compromised
   readonly now: number
 }
 
@@ -57,6 +59,21 @@ interface Vouched {
   readonly policy: Policy
   readonly certificate: Certificate
   readonly changes: readonly FollowedChange[]
+}
+
+/** What the policy and its updates rest on. */
+interface PolicyKeys {
+  /** Key ids and names. */
+  readonly cosigners: ReadonlySet<string | undefined>
+  /** The key ids of those who have signed a followed change. */
+  readonly admins: ReadonlySet<string>
+}
+
+/** A compromised key that may have signed an entry, or have admitted its submitter. */
+interface Suspect {
+  readonly key: string
+  readonly sinceMs: number
+  readonly did: string
 }
 
 /** The key id of a cosigner key; undefined for keys of other types, which never count alone. */
@@ -72,7 +89,7 @@ export class Standing {
   readonly #doubts: Doubts
   #stamps: { readonly counting: readonly CountingStamp[]; readonly reasons: readonly string[] } | undefined
   #changes: Promise<readonly FollowedChange[]> | undefined
-  #cosigners: ReadonlySet<string | undefined> | undefined
+  #policyKeys: PolicyKeys | undefined
   readonly #vouched = new Map<string, Promise<Vouched | undefined>>()
 
   constructor(suite: SignatureSuite, doubts: Doubts) {
@@ -98,24 +115,36 @@ export class Standing {
       renewed && readBundle(renewed),
       stamps,
     )
-    const signers = signersOf(proven, read)
-    const signer = this.#signerGround(proves, signers)
-    this.#cosigners ??= cosignersOf([
-      read.policy,
-      ...((await this.#changes) ?? []).map(({ policy }) => policy),
-    ])
+    const { cosigners, admins } = await this.#keysOfPolicy(read)
+    const suspects = this.#suspects(proven, read, cosigners)
+    const signer = signerGround(proves, suspects)
     const unrelated = [...this.#doubts.compromised.keys()].filter(
-      (id) => !signers.includes(id) && !this.#cosigners!.has(id),
+      (id) => !cosigners.has(id) && !admins.has(id) && suspects.every(({ key }) => key !== id),
     )
     return { ...proves, stands: { ledger, ...(signer && { signer }), unrelated } }
   }
 
+  async #keysOfPolicy({ policy, updates }: ReadBundle): Promise<PolicyKeys> {
+    if (this.#policyKeys) return this.#policyKeys
+    const changes = (await this.#changes) ?? []
+    const sequences = new Set(changes.map(({ change }) => change.sequence))
+    this.#policyKeys = {
+      cosigners: cosignersOf([policy, ...changes.map((change) => change.policy)]),
+      admins: new Set(updates.filter(({ change }) => sequences.has(change.sequence)).flatMap(adminsOf)),
+    }
+    return this.#policyKeys
+  }
+
   async #describe(stamp: CountingStamp, proven: Proven, read: ReadBundle): Promise<ProvenTimeStamp> {
     const { certificate, ...time } = stamp
-    const vouched = proven.bySavedCheckpoint
-      ? undefined
-      : await this.#vouch(read, certificate, stamp.beforeMs)
-    return { ...time, coversQuorum: vouched !== undefined }
+    const { beforeMs } = stamp
+    const vouched = proven.bySavedCheckpoint ? undefined : await this.#vouch(read, certificate, beforeMs)
+    // No stamp covers the certificate of a change, so a forger may have admitted the stamped cosigners afterwards.
+    const byOwnPolicy =
+      vouched && vouched.changes.length > 0
+        ? await this.#vouchUnchanged(read, certificate, beforeMs)
+        : vouched
+    return { ...time, coversQuorum: byOwnPolicy !== undefined }
   }
 
   /** The stamps that count and cover the entry, the earliest first. */
@@ -152,11 +181,9 @@ export class Standing {
     for (const stamp of stamps) {
       const vouched = await this.#vouch(read, stamp.certificate, stamp.beforeMs)
       const proves = vouched && this.#restated(proven, vouched, read)
-      if (proves)
-        return {
-          ledger: 'time-stamp',
-          proves: { ...proves, timeStamp: await this.#describe(stamp, proven, read) },
-        }
+      if (!proves) continue
+      const { certificate: _, ...time } = stamp
+      return { ledger: 'time-stamp', proves: { ...proves, timeStamp: { ...time, coversQuorum: true } } }
     }
     const message =
       'Its certificate, or a membership change before it, needs the signature of a compromised key. No time stamp shows that the signature is older than the compromise, and the time in the signature is no evidence.'
@@ -189,21 +216,31 @@ export class Standing {
     }
   }
 
-  /** Why the entry still counts, if a compromised key has signed it or has admitted its submitter. */
-  #signerGround(proven: Proven, signers: readonly string[]): 'time-stamp' | 'cosigners' | undefined {
-    const [keyid] = signers
-      .filter((each) => this.#doubts.compromised.has(each))
-      .sort((a, b) => this.#since(a) - this.#since(b))
-    if (keyid === undefined) return undefined
-    const since = this.#since(keyid)
-    if (proven.timeStamp && proven.timeStamp.beforeMs <= since) return 'time-stamp'
-    // A cosigner's timestamp is the beginning of the second in which it signed.
-    if (1_000 * (proven.recordedBy + 1) <= since) return 'cosigners'
-    const what = proven.keyids.includes(keyid)
-      ? `entry ${proven.index}`
-      : `the record of the submitter of entry ${proven.index}`
-    const message = `The key ${keyid} has signed ${what}, and nothing shows that the entry existed before ${formatInstant(since)}.`
-    throw new ProofError('compromised-key', message, { keyid })
+  #suspects(
+    { index, keyids, kind }: Proven,
+    { records }: ReadBundle,
+    cosigners: PolicyKeys['cosigners'],
+  ): Suspect[] {
+    const { compromised, submitters } = this.#doubts
+    const among = (since: Compromised, keys: readonly string[], did: string) =>
+      keys.flatMap((key) => (since.has(key) ? [{ key, sinceMs: since.get(key)!, did }] : []))
+    const signed = `has signed entry ${index}`
+    const own = among(compromised, keyids, signed)
+    if (records?.submitter) {
+      // Genesis is older than any compromise.
+      const envelope = decodeEnvelope(records.submitter.leaf)
+      const admins = envelope.payloadType === PAYLOAD_TYPES.change ? adminsOf({ envelope }) : []
+      return [
+        ...own,
+        ...among(submitters, [records.submitter.record.name], signed),
+        ...among(compromised, admins, `has signed the record of the submitter of entry ${index}`),
+      ]
+    }
+    if (kind !== 'entry') return own
+    // The sender may have left out the records, because they show a compromised key.
+    const others = [...compromised.keys()].filter((key) => !cosigners.has(key) && !keyids.includes(key))
+    const maybe = `may be behind entry ${index}, whose proof lacks the record of its submitter`
+    return [...own, ...among(compromised, others, maybe), ...among(submitters, [...submitters.keys()], maybe)]
   }
 
   #since(key: string | undefined): number {
@@ -223,16 +260,28 @@ export class Standing {
     return this.#vouched.get(name)!
   }
 
-  /** The changes up to the first that needs a compromised key. No stamp covers the certificate of a change. */
+  /** Like `#vouch`, under the verifier's own policy. */
+  #vouchUnchanged({ policy }: ReadBundle, note: string, knownMs: number): Promise<Vouched | undefined> {
+    const name = `unchanged ${knownMs} ${note}`
+    if (!this.#vouched.has(name)) this.#vouched.set(name, this.#counted(policy, note, knownMs, []))
+    return this.#vouched.get(name)!
+  }
+
+  /**
+   * The changes up to the first that needs a compromised key: in its certificate, which no stamp covers, or as that of an
+   * admin, unless the change was certified before the compromise.
+   */
   async #follow({ policy, updates, size }: ReadBundle): Promise<readonly FollowedChange[]> {
     const largest = Math.max(size, ...(this.#stamps?.counting ?? []).map((stamp) => stamp.size))
     const needed = due(policySequence(policy), updates, largest)
     const changes = await followChanges(this.#suite, policy, needed)
     if (this.#doubts.compromised.size === 0) return changes
-    for (const [i, { proof }] of needed.entries()) {
+    for (const [i, update] of needed.entries()) {
       const before = changes[i - 1]?.policy ?? policy
       const validators = { ...before, quorum: validatorsQuorum(before) }
-      if (!(await this.#counted(validators, proof.checkpoint, Number.POSITIVE_INFINITY, [])))
+      const vouched = await this.#counted(validators, update.proof.checkpoint, Number.POSITIVE_INFINITY, [])
+      const sinceMs = Math.min(...adminsOf(update).map((keyid) => this.#since(keyid)))
+      if (!vouched || !isSignedBefore(signedFirst(validators, vouched.certificate), sinceMs))
         return changes.slice(0, i)
     }
     return changes
@@ -261,11 +310,25 @@ export class Standing {
   }
 }
 
-/** The ids of the keys that have signed the entry, or the change that added its submitter. Genesis is older than any compromise. */
-function signersOf({ keyids }: Proven, { records }: ReadBundle): readonly string[] {
-  const record = records?.submitter && decodeEnvelope(records.submitter.leaf)
-  const admins = record?.payloadType === PAYLOAD_TYPES.change ? record.signatures : []
-  return [...keyids, ...admins.map(({ keyid }) => keyid)]
+/** Why the entry still counts, if there are suspects. */
+function signerGround(proven: Proven, suspects: readonly Suspect[]): 'time-stamp' | 'cosigners' | undefined {
+  const [first] = suspects.toSorted((a, b) => a.sinceMs - b.sinceMs)
+  if (!first) return undefined
+  const { key, sinceMs, did } = first
+  if (proven.timeStamp && proven.timeStamp.beforeMs <= sinceMs) return 'time-stamp'
+  if (isSignedBefore(proven, sinceMs)) return 'cosigners'
+  const message = `The key ${key} ${did}, and nothing shows that the entry existed before ${formatInstant(sinceMs)}.`
+  throw new ProofError('compromised-key', message, { keyid: key })
+}
+
+/** A cosigner's timestamp is the beginning of the second in which it signed. */
+function isSignedBefore({ recordedBy }: Pick<Proven, 'recordedBy'>, ms: number): boolean {
+  return 1_000 * (recordedBy + 1) <= ms
+}
+
+/** The ids of the keys that have signed a change. */
+function adminsOf({ envelope }: Pick<PolicyUpdate, 'envelope'>): string[] {
+  return envelope.signatures.map(({ keyid }) => keyid)
 }
 
 /** Their key ids and names. */

@@ -96,7 +96,7 @@ export interface Proven {
     readonly ledger: 'saved-checkpoint' | 'other-keys' | 'time-stamp'
     /** If a compromised key signed the entry or its submitter's record: what shows that the entry is older. */
     readonly signer?: 'time-stamp' | 'cosigners'
-    /** The ids of the named keys that are neither in the policy nor signers of these two. They may be misspelled. */
+    /** The ids of the named keys of which the verdict uses no signature. They may be misspelled. */
     readonly unrelated: readonly string[]
   }
 }
@@ -110,7 +110,10 @@ export interface ProvenTimeStamp {
   readonly trustedBy: string
   /** The number of leaves of the stamped tree. */
   readonly size: number
-  /** Whether the stamped certificate satisfies the policy. Then the quorum's signatures existed by that time, too. */
+  /**
+   * Whether the stamped certificate satisfies the given policy, or is the reason why the proof `stands`. Then the quorum's
+   * signatures existed by that time, too.
+   */
   readonly coversQuorum: boolean
 }
 

@@ -2,14 +2,19 @@
 import assert from 'node:assert/strict'
 import { appendFile, copyFile, cp, readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { ownEvent } from '../../node/api/own-event.ts'
 import { startNode } from '../../node/app/start.ts'
 import { connect, type Proof } from '../../node/client/index.ts'
+import { createClient } from '../../node/client/transport.ts'
 import { FEATURES } from '../../node/features/list.ts'
 import { timestamps } from '../../node/features/timestamps/feature.ts'
+import { Stamping } from '../../node/features/timestamps/stamping.ts'
 import { feature } from '../../node/plugin/feature.ts'
-import { decodeAnchors, STAMP_EVENTS } from '../../src/light/anchors.ts'
-import { qat, run, scratch } from '../cli/run-qat.ts'
+import { ANCHORS_MAX, decodeAnchors, encodeAnchors, STAMP_EVENTS } from '../../src/light/anchors.ts'
+import { qat, run, scratch, untilPrinted } from '../cli/run-qat.ts'
 import { envelopeJson, event, signedEvent, type TestCluster, until } from '../support/cluster.ts'
+import { freePorts } from '../support/free-ports.ts'
+import { runbookOf } from '../support/operator.ts'
 import { earlierRelease } from '../support/releases.ts'
 import { startSingleNode } from '../support/single-node.ts'
 import { Authority, openssl } from './authority.ts'
@@ -219,6 +224,18 @@ describe('long-term proofs from a node', function () {
     assert.match((await prove(1, '--renew', 'changed', '--out', 'laundered')).stderr, /does not have leaf/)
   })
 
+  it('keeps the oldest anchors of a proof that has the most', async () => {
+    await prove(0, ids[0], '--at', saved, '--time-stamp', '--out', 'crowded')
+    const [at, stamped] = decodeAnchors(await readFile(path('crowded/anchors.json')))
+    const others = Array.from({ length: ANCHORS_MAX - 1 }, (_, i) => ({
+      ...stamped,
+      stamp: { ...stamped.stamp, token: Uint8Array.of(i) },
+    }))
+    await writeFile(path('crowded/anchors.json'), encodeAnchors([...others, at]))
+    await prove(0, '--renew', 'crowded', '--time-stamp', '--out', 'crowded.zip')
+    await command(0, 'verify', 'crowded.zip', '--checkpoint', saved)
+  })
+
   it('does the same for a proof of completeness', async () => {
     await prove(0, '--complete', ...question, '--at', saved, '--time-stamp', '--out', 'list.html')
     await prove(0, '--renew', 'list', '--at', saved, '--time-stamp', '--out', 'list.zip')
@@ -289,6 +306,91 @@ describe('long-term proofs from a node', function () {
     await prove(0, ids[0], '--time-stamp', '--out', 'two')
     const [first, second] = decodeAnchors(await readFile(path('two/anchors.json')))
     assert.ok(second.size > first.size)
+  })
+
+  it('raises an alert while an authority keeps failing', async () => {
+    isDown = true
+    await restart('first', 'third')
+    await cluster.call('alpha', 'alerts.setRules', { rules: { 'time-stamp-late': { threshold: 1 } } })
+    const open = async () => {
+      const args = ['--rpc', cluster.url('alpha'), '--token', cluster.token, '--json']
+      return (await command(0, 'alerts', ...args)).json().filter(({ rule }) => rule === 'time-stamp-late')
+    }
+    await until(async () => (await open()).length > 0, 60_000)
+    assert.deepEqual(
+      (await open()).map(({ subject }) => subject),
+      [`alpha ${server.url}/third`],
+    )
+    assert.match(await runbookOf('time-stamp-late'), /node's log says why/)
+    isDown = false
+    const metrics = async () => {
+      const headers = { authorization: `Bearer ${cluster.token}` }
+      return (await fetch(`${cluster.url('alpha')}/metrics`, { headers })).text()
+    }
+    await until(async () => /^qat_tsa_overdue_seconds\{.*third.*\} 0$/m.test(await metrics()), 120_000)
+  })
+
+  it('an observer refuses the setting', async () => {
+    const [port] = await freePorts(1)
+    const genesisId = cluster.running('alpha').status().genesis
+    const args = ['start', '--dir', path('obs'), '--rpc-port', String(port), '--genesis-id', genesisId]
+    const start = () =>
+      qat([...args, '--observer', cluster.url('alpha'), '--token', cluster.token], {
+        during: (child) =>
+          void untilPrinted(child, /Ctrl-C/).then(
+            () => child.kill('SIGTERM'),
+            () => {},
+          ),
+      })
+    await start()
+    const authorities = [{ url: `${server.url}/observer`, roots: path('chain.pem') }]
+    await appendFile(path('obs/qat.yaml'), `\ntimestamps: ${JSON.stringify({ authorities })}\n`)
+    const { code, stderr } = await start()
+    assert.notEqual(code, 0)
+    assert.match(stderr, /An observer cannot get time stamps/)
+  })
+
+  it('leaves out the corrupt token of a faulty node', async () => {
+    await cluster.stop('alpha')
+    await writeFile(join(cluster.folder('alpha'), 'qat.yaml'), settings)
+    const stamp = async () => ({ token: await tsa.token('other data'), chain: [], timeMs: Date.now() })
+    const faulty = feature({
+      name: 'faulty',
+      async open(kernel) {
+        const stamping = new Stamping(kernel, [{ name: 'faulty', stamp }], 86_400_000)
+        return { start: (signal) => void stamping.run(signal) }
+      },
+    })
+    const node = await startNode(cluster.folder('alpha'), {
+      features: [...FEATURES, faulty],
+      logLevel: 'error',
+    })
+    try {
+      await until(async () => {
+        const { entries } = await createClient(node.rpcUrl, { token: cluster.token }).call('entry.query', {
+          type: STAMP_EVENTS.token,
+        })
+        return entries.some(
+          (view) => view.status === 'final' && ownEvent(view)?.event.data.authority === 'faulty',
+        )
+      })
+      await command(
+        0,
+        'prove',
+        ids[0],
+        '--time-stamp',
+        '--out',
+        'sound',
+        '--rpc',
+        node.rpcUrl,
+        '--token',
+        cluster.token,
+      )
+      await command(0, 'verify', 'sound', '--policy', 'policy', '--tsa-roots', 'roots.pem')
+    } finally {
+      await node.stop()
+      await cluster.start('alpha')
+    }
   })
 
   it('records a certificate that exceeds one entry in parts', async () => {

@@ -8,6 +8,7 @@ import {
   ada,
   admin,
   bob,
+  CI_RECORD,
   ci,
   cy,
   entry,
@@ -30,6 +31,7 @@ import { Authority, openssl } from './authority.ts'
 const NO_NODE = 'http://127.0.0.1:1'
 const STAMPED = '20260201000000Z'
 const BEFORE_STAMP = new Date('2026-01-31T18:00:00Z')
+const EARLY = new Date('2026-01-01T00:00:00Z')
 const STOLEN = new Date('2026-06-01T00:00:00Z')
 
 function anchor(of: Tree, tree: Tree, stamp?: object) {
@@ -194,6 +196,48 @@ describe('proofs after the keys are stolen', function () {
       )
     })
 
+    it('validators that a compromised admin may have added do not count', async () => {
+      const own = [validator('ada', 'forger'), validator('bob', 'forger 2')]
+      const ledger = new Ledger()
+      const first = ledger.change({ sequence: 1, put: validatorRecord(own[0]) })
+      const updates = [ledger.tree().update(first, ledger.tree().lines([bob, cy]))]
+      const second = ledger.change({ sequence: 2, put: validatorRecord(own[1]) })
+      updates.push(ledger.tree().update(second, ledger.tree().lines([bob, cy])))
+      const place = ledger.add(entry())
+      const { content } = ledger.tree().bundle(place, ledger.tree().lines(own))
+      const bundle = { content: { ...content, [UPDATES]: updatesFile(...updates) } }
+      await isUndecided(verify(bundle, [], { compromised: lost(EARLY, admin.id) }), 'compromised-key')
+      const { stands, changes } = await verify(bundle, [], { compromised: lost(STOLEN, admin.id) })
+      assert.deepEqual([stands.unrelated, changes.length], [[], 2])
+    })
+
+    it("a validator's name includes its gateway key", async () => {
+      const key = keyOf('gateway')
+      const ledger = new Ledger({ members: [submitterRecord('gateway-cy', key)] })
+      const place = { ...ledger.add(entry({}, key)), submitter: CI_RECORD + 1 }
+      const bundle = ledger.tree().bundle(place)
+      await isUndecided(verify(bundle, [], { compromised: lost(EARLY, 'cy') }), 'compromised-key')
+      assert.deepEqual((await verify(bundle, [], { compromised: lost(STOLEN, 'cy') })).stands, {
+        ledger: 'other-keys',
+        signer: 'cosigners',
+        unrelated: [],
+      })
+    })
+
+    it('a proof without records does not hide a compromised admin or gateway', async () => {
+      const bare = real.first.bundle({ index: real.place.index })
+      for (const key of [admin.id, 'cy']) {
+        await isUndecided(verify(bare, [], { compromised: lost(EARLY, key) }), 'compromised-key')
+        assert.deepEqual((await verify(bare, [], { compromised: lost(STOLEN, key) })).stands.unrelated, [])
+      }
+      assert.ok((await verify(bare, [], { compromised: lost(EARLY, cy.key.id) })).stands)
+    })
+
+    it('an invalid date is an error', async () => {
+      const compromised = lost(new Date('31.05.2031'), 'ada', 'bob')
+      await assert.rejects(verify(forged.first.bundle(forged.place), [], { compromised }), { code: 'usage' })
+    })
+
     it('an unknown name is an error', async () => {
       await assert.rejects(verify(real.first.bundle(real.place), [], { compromised: lost(STOLEN, 'adda') }), {
         code: 'usage',
@@ -269,8 +313,13 @@ describe('proofs after the keys are stolen', function () {
         'no-time-stamp',
       )
       const fresh = [anchor(forged.first, forged.first, await stampOf(certificate, '20260701000000Z'))]
-      const { facts } = longTermText([await verify(bundle, fresh, { tsaRoots })], true)
-      assert.match(facts.join('\n'), /existed before 2026-07-01.*\nWarning,the time stamp is 150 days later/)
+      for (const each of [bundle, forged.first.bundle({ index: forged.place.index })]) {
+        const { facts } = longTermText([await verify(each, fresh, { tsaRoots })], true)
+        assert.match(
+          facts.join('\n'),
+          /existed before 2026-07-01.*\nWarning,the time stamp is 150 days later/,
+        )
+      }
       await isUndecided(
         verify(bundle, fresh, { tsaRoots, compromised: lost(STOLEN, 'ada', 'bob') }),
         'compromised-key',
@@ -313,7 +362,8 @@ describe('proofs after the keys are stolen', function () {
       const lines = tree.lines(own)
       const bundle = { content: { ...tree.bundle(place, lines).content, [UPDATES]: updatesFile(...updates) } }
       const anchors = [anchor(tree, tree, await stampOf(tree.certificate(lines)))]
-      assert.equal((await verify(bundle, anchors, { tsaRoots })).changes.length, 2)
+      const { changes, timeStamp } = await verify(bundle, anchors, { tsaRoots })
+      assert.deepEqual([changes.length, timeStamp.coversQuorum], [2, false])
       await isUndecided(
         verify(bundle, anchors, { tsaRoots, compromised: lost(STOLEN, 'ada', 'bob') }),
         'compromised-key',

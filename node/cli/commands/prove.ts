@@ -13,6 +13,7 @@ import { askedOf, completeListOf } from '../../client/complete-asked.ts'
 import { fetchProof, type ProofRequest } from '../../client/fetch-proof.ts'
 import { hasTimeStamp } from '../../client/long-term.ts'
 import { readCheckpointFile } from '../../client/long-term-files.ts'
+import { NODE_PLATFORM } from '../../client/node-platform.ts'
 import { pinnedPolicyOf } from '../../client/pinned-policies.ts'
 import { notCertifiedYet, renewedBundle } from '../../client/policy-tree.ts'
 import { readFollowingPolicy } from '../../client/policy-walk.ts'
@@ -137,6 +138,7 @@ async function prove(spelled: readonly string[], options: Options): Promise<void
   const { files, ids, confirm } = await fetchProof(options, request, {
     at,
     timeStamp,
+    platform: NODE_PLATFORM,
     ...{ trusted, suite: opensslSuite, timeoutMs: 1_000 * options.timeout, oneLog: options.oneLog === true },
     onProgress(share, entries) {
       const tenths = Math.floor(10 * share)

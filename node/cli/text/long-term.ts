@@ -53,7 +53,8 @@ export function longTermText(all: readonly Proven[], hasTimeStamp: boolean): Lon
         'that the validators had signed by then: the stamped certificate does not satisfy this policy.',
       )
     const lateMs = all.reduce(
-      (most, { recorded }) => Math.max(most, stamp.beforeMs - (recorded?.time ?? stamp.beforeMs)),
+      (most, { recorded, recordedBy }) =>
+        Math.max(most, stamp.beforeMs - (recorded?.time ?? 1_000 * recordedBy)),
       0,
     )
     if (lateMs > LATE_MS)
@@ -67,7 +68,7 @@ export function longTermText(all: readonly Proven[], hasTimeStamp: boolean): Lon
   for (const ground of new Set(grounds)) facts.push(['Still valid', ground])
   for (const keyid of all[0]!.stands?.unrelated ?? []) {
     if (all.every(({ stands }) => stands!.unrelated.includes(keyid)))
-      facts.push(['Not used', `the proof does not rest on the key ${keyid}`])
+      facts.push(['Not used', `the verdict uses no signature by the key ${keyid}`])
   }
   return { facts, proves, open }
 }
