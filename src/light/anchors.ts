@@ -108,6 +108,12 @@ export function certifiedTree(note: string): Checkpoint {
 export function readSavedCheckpoint(saved: string): Checkpoint {
   const text = saved.replace(/^\uFEFF/, '').replaceAll('\r\n', '\n')
   const [lines = ''] = `${text}\n`.split('\n\n', 1)
+  const [origin, ...values] = lines.split('\n', 3)
+  if ((origin === '' && text !== '') || values.some((value) => value !== value.trim()))
+    throw new FormatError(
+      'bad-checkpoint',
+      'Remove the spaces around its three lines, and empty lines before them.',
+    )
   const checkpoint = plainCheckpoint(lines.endsWith('\n') ? lines : `${lines}\n`)
   if (checkpoint.size === 0) throw new FormatError('bad-checkpoint', 'The tree of the checkpoint is empty.')
   return checkpoint

@@ -125,6 +125,8 @@ describe('proofs after the keys are stolen', function () {
       ])
         assert.equal((await verify(bundle, [], { checkpoint })).index, real.place.index)
       await isUndecided(verify(bundle, [], { checkpoint: `other.${text}` }), 'other-ledger')
+      for (const checkpoint of [`\n${text}`, text.replaceAll('\n', ' \n'), text.replace(/^/gm, '    ')])
+        await assert.rejects(verify(bundle, [], { checkpoint }), { message: /Remove the spaces/ })
       for (const checkpoint of ['', POLICY, text.slice(0, -9)])
         await assert.rejects(verify(bundle, [], { checkpoint }), { code: 'usage' })
     })
