@@ -76,11 +76,12 @@ export function pageDataOf(files: ProofFiles): ProofPageData {
 /** Unpacks only files with known names, each up to its size limit. They may be in one folder of the archive. */
 function unzip(bytes: Uint8Array, inflate: Inflate): ProofFiles {
   const found: Record<string, Uint8Array> = {}
+  const places = new Set<string>()
   for (const file of readZip(bytes, inflate)) {
     const name = file.name.replace(/^[^/]+\//, '')
     const bytesMax = PROOF_FILES.get(name)
     if (bytesMax === undefined) continue
-    if (found[name]) {
+    if (places.add(file.name.slice(0, -name.length)).size > 1) {
       throw new FormatError(
         'bad-proof',
         'The archive contains several proofs. Unpack it, and verify each directory.',

@@ -63,18 +63,13 @@ func parseNoteKey(text string) (noteKey, error) {
 
 // verify checks a cosignature (section 8), and returns its timestamp.
 func (k noteKey) verify(c Checkpoint, line []byte) (uint64, error) {
-	size := mldsa.MLDSA44SignatureSize
-	if k.algorithm == typeEd25519Cosignature {
-		size = ed25519.SignatureSize
-	}
-	if len(line) != 8+size || k.algorithm == typeMLDSA44 && binary.BigEndian.Uint64(line) == 0 {
+	if k.algorithm == typeMLDSA44 && (len(line) != 8+mldsa.MLDSA44SignatureSize || binary.BigEndian.Uint64(line) == 0) {
 		return 0, malformed("the certificate", fmt.Errorf("the line of %s has a wrong length, or the time 0", k.name))
 	}
-	timestamp := binary.BigEndian.Uint64(line)
-	if !k.verifies(c, timestamp, line[8:]) {
+	if len(line) < 8 || !k.verifies(c, binary.BigEndian.Uint64(line), line[8:]) {
 		return 0, invalid("bad-signature", "the signature of %s on the checkpoint does not verify", k.name)
 	}
-	return timestamp, nil
+	return binary.BigEndian.Uint64(line), nil
 }
 
 func (k noteKey) verifies(c Checkpoint, timestamp uint64, signature []byte) bool {

@@ -26,7 +26,7 @@ func openPage(page []byte) (source, error) {
 		setFile:    o.Get("proofs").Object().Canonical(),
 		policyFile: []byte(o.Get("policy").Str()),
 	}
-	if updates := o.Get("updates"); updates.Exists() && updates.Kind() != 'n' {
+	if updates := o.Get("updates"); updates.Kind() == '"' {
 		files[updatesFile] = read64(updates, base64.StdEncoding)
 	}
 	if more := o.Get("moreUpdates"); more.Exists() {

@@ -1,8 +1,8 @@
 package verify
 
 import (
-	"archive/zip"
 	"bytes"
+	"cmp"
 	"compress/flate"
 	"encoding/binary"
 	"errors"
@@ -11,21 +11,39 @@ import (
 	"io"
 	"io/fs"
 	"path"
+	"slices"
 	"strings"
 )
 
-// The structures of the ZIP format that archive/zip does not expose.
+// The archive is read without archive/zip, which hides the local headers and accepts ZIP64.
 const (
-	localHeaderBytes = 30
-	descriptorBytes  = 16
-	endRecordBytes   = 22
-	maxCentralBytes  = 16 << 20 // bounds the memory of archive/zip
-	flagEncrypted    = 1 << 0
-	flagDescriptor   = 1 << 3
+	localHeaderBytes   = 30
+	centralHeaderBytes = 46
+	endRecordBytes     = 22
+	flagsEncrypted     = 0x2041 // of the content, strong, and of the directory
+	flagDescriptor     = 1 << 3
+	methodStored       = 0
+	methodDeflated     = 8
 )
 
+var le = binary.LittleEndian
+
+// zipFacts are the fields that both headers of a file have.
+type zipFacts struct {
+	flags, method uint16
+	time          uint32
+	sums          [12]byte // CRC-32, packed size and size
+	nameBytes     uint16
+}
+
+func readZIPFacts(data []byte) zipFacts {
+	return zipFacts{le.Uint16(data), le.Uint16(data[2:]), le.Uint32(data[4:]), [12]byte(data[8:]), le.Uint16(data[20:])}
+}
+
 type zipFile struct {
-	*zip.FileHeader
+	zipFacts
+	name   string
+	offset uint32
 	packed []byte
 }
 
@@ -62,85 +80,106 @@ func openZIP(data []byte) (source, error) {
 // listZIP requires that the files, the central directory and the end record follow each other without other bytes.
 // Otherwise a program that unpacks the archive could show other files than those that were verified.
 func listZIP(data []byte) (map[string]zipFile, error) {
-	end := data[max(len(data)-endRecordBytes, 0):]
-	if len(end) < endRecordBytes || !bytes.HasPrefix(end, []byte("PK\x05\x06")) {
-		return nil, errors.New("it is truncated, or has a comment or other bytes at its end")
-	}
-	le := binary.LittleEndian
-	count, size, start := int(le.Uint16(end[10:])), uint64(le.Uint32(end[12:])), uint64(le.Uint32(end[16:]))
-	if start+size != uint64(len(data)-endRecordBytes) || size > maxCentralBytes {
-		return nil, errors.New("its central directory is misplaced or too large")
-	}
-	if le.Uint32(end[4:]) != 0 || int(le.Uint16(end[8:])) != count {
-		return nil, errors.New("it is a part of a split archive")
-	}
-	archive, err := zip.NewReader(bytes.NewReader(data), int64(len(data)))
+	headers, body, err := readCentralDirectory(data)
 	if err != nil {
 		return nil, err
 	}
-	files := make(map[string]zipFile, count)
-	rest := data[:start]
-	for _, file := range archive.File {
-		if _, seen := files[file.Name]; seen {
-			return nil, fmt.Errorf("two files are named %.100q", file.Name)
+	slices.SortFunc(headers, func(a, b zipFile) int { return cmp.Compare(a.offset, b.offset) })
+	files := make(map[string]zipFile, len(headers))
+	for _, file := range slices.Backward(headers) {
+		if _, seen := files[file.name]; seen {
+			return nil, fmt.Errorf("two files are named %.100q", file.name)
 		}
-		if file.Flags&flagEncrypted != 0 {
-			return nil, fmt.Errorf("%.100q is encrypted", file.Name)
+		if file.flags&flagsEncrypted != 0 {
+			return nil, fmt.Errorf("%.100q is encrypted", file.name)
 		}
-		offset, err := file.DataOffset()
-		packed, after, ok := cutLocalFile(rest, &file.FileHeader, offset-int64(int(start)-len(rest)))
-		if err != nil || !ok {
-			return nil, fmt.Errorf("the two headers of %.100q differ", file.Name)
+		if uint64(file.offset) > uint64(len(body)) || !file.readLocal(body[file.offset:]) {
+			return nil, fmt.Errorf("%.100q does not match the central directory", file.name)
 		}
-		files[file.Name], rest = zipFile{&file.FileHeader, packed}, after
+		files[file.name], body = file, body[:file.offset]
 	}
-	if len(rest) > 0 || len(files) != count {
+	if len(body) > 0 {
 		return nil, errors.New("it has data that its central directory does not list")
 	}
 	return files, nil
 }
 
-// cutLocalFile checks that data begins with the file of a central header, whose content is at offset.
-func cutLocalFile(data []byte, central *zip.FileHeader, offset int64) (packed, rest []byte, ok bool) {
-	le := binary.LittleEndian
-	if len(data) < localHeaderBytes || !bytes.HasPrefix(data, []byte("PK\x03\x04")) {
-		return nil, nil, false
+// readCentralDirectory also returns the bytes before the directory.
+func readCentralDirectory(data []byte) (headers []zipFile, body []byte, err error) {
+	endAt := len(data) - endRecordBytes
+	if endAt < 0 || !bytes.HasPrefix(data[endAt:], []byte("PK\x05\x06")) {
+		return nil, nil, errors.New("it is truncated, or has a comment or other bytes at its end")
 	}
-	nameEnd := localHeaderBytes + int(le.Uint16(data[26:]))
-	start := nameEnd + int(le.Uint16(data[28:]))
-	if int64(start) != offset || start > len(data) || central.CompressedSize64 > uint64(len(data)-start) {
-		return nil, nil, false
+	end := data[endAt:]
+	count, size, start := le.Uint16(end[10:]), uint64(le.Uint32(end[12:])), uint64(le.Uint32(end[16:]))
+	if le.Uint32(end[4:]) != 0 || le.Uint16(end[8:]) != count {
+		return nil, nil, errors.New("it is a part of a split archive")
 	}
-	end := start + int(central.CompressedSize64)
-	packed, rest = data[start:end], data[end:]
-	sums := data[14:26]
-	if central.Flags&flagDescriptor != 0 {
-		if len(rest) < descriptorBytes || !bytes.HasPrefix(rest, []byte("PK\x07\x08")) {
-			return nil, nil, false
+	errDirectory := errors.New("its central directory is invalid")
+	if start+size != uint64(endAt) {
+		return nil, nil, errDirectory
+	}
+	rest := data[start:endAt]
+	for range count {
+		if len(rest) < centralHeaderBytes || !bytes.HasPrefix(rest, []byte("PK\x01\x02")) {
+			return nil, nil, errDirectory
 		}
-		sums, rest = rest[4:descriptorBytes], rest[descriptorBytes:]
+		facts := readZIPFacts(rest[8:])
+		nameEnd := centralHeaderBytes + int(facts.nameBytes)
+		next := nameEnd + int(le.Uint16(rest[30:])) + int(le.Uint16(rest[32:]))
+		if next > len(rest) {
+			return nil, nil, errDirectory
+		}
+		headers = append(headers, zipFile{facts, string(rest[centralHeaderBytes:nameEnd]), le.Uint32(rest[42:]), nil})
+		rest = rest[next:]
 	}
-	return packed, rest, string(data[localHeaderBytes:nameEnd]) == central.Name &&
-		le.Uint16(data[6:]) == central.Flags && le.Uint16(data[8:]) == central.Method &&
-		le.Uint16(data[10:]) == central.ModifiedTime && le.Uint16(data[12:]) == central.ModifiedDate &&
-		le.Uint32(sums) == central.CRC32 && uint64(le.Uint32(sums[4:])) == central.CompressedSize64 &&
-		uint64(le.Uint32(sums[8:])) == central.UncompressedSize64
+	if len(rest) > 0 {
+		return nil, nil, errDirectory
+	}
+	return headers, data[:start], nil
+}
+
+// readLocal reports whether data is exactly the file that the central header describes, and keeps its content.
+func (f *zipFile) readLocal(data []byte) bool {
+	if len(data) < localHeaderBytes || !bytes.HasPrefix(data, []byte("PK\x03\x04")) {
+		return false
+	}
+	local := readZIPFacts(data[6:])
+	nameEnd := localHeaderBytes + int(local.nameBytes)
+	start := uint64(nameEnd) + uint64(le.Uint16(data[28:]))
+	end := start + uint64(le.Uint32(f.sums[4:]))
+	if end > uint64(len(data)) {
+		return false
+	}
+	descriptors := []string{""}
+	if f.flags&flagDescriptor != 0 {
+		descriptors = []string{string(f.sums[:]), "PK\x07\x08" + string(f.sums[:])}
+		// A writer to a pipe leaves the sums zero that it does not know yet.
+		for at := 0; at < len(local.sums); at += 4 {
+			if le.Uint32(local.sums[at:]) == 0 {
+				copy(local.sums[at:at+4], f.sums[at:])
+			}
+		}
+	}
+	f.packed = data[start:end]
+	return local == f.zipFacts && string(data[localHeaderBytes:nameEnd]) == f.name && slices.Contains(descriptors, string(data[end:]))
 }
 
 func (f zipFile) unpack(limit int) ([]byte, error) {
-	if f.UncompressedSize64 > uint64(limit) {
+	checksum, size := le.Uint32(f.sums[:]), le.Uint32(f.sums[8:])
+	if uint64(size) > uint64(limit) {
 		return nil, tooLarge(limit)
 	}
-	if f.Method != zip.Store && f.Method != zip.Deflate {
+	if f.method != methodStored && f.method != methodDeflated {
 		return nil, errors.New("it is compressed by another method than deflate")
 	}
 	packed := bytes.NewReader(f.packed)
 	var content io.Reader = packed
-	if f.Method == zip.Deflate {
+	if f.method == methodDeflated {
 		content = flate.NewReader(packed)
 	}
-	data, err := readLimited(content, int(f.UncompressedSize64))
-	if err != nil || packed.Len() > 0 || uint64(len(data)) != f.UncompressedSize64 || crc32.ChecksumIEEE(data) != f.CRC32 {
+	data, err := readLimited(content, int(size))
+	if err != nil || packed.Len() > 0 || len(data) != int(size) || crc32.ChecksumIEEE(data) != checksum {
 		return nil, errors.New("it is corrupt: its content does not match its size or checksum")
 	}
 	return data, nil

@@ -12,17 +12,20 @@ interface Zipped {
   content: Uint8Array | string
   method?: number
   flags?: number
+  /** With flag 3: the optional signature of the data descriptor. */
+  signature?: string
   /** False statements of the headers, and bytes that do not belong there. */
   localName?: string
+  localSums?: Buffer
   crc?: number
   size?: number
   packedTail?: string
   gap?: string
 }
 
-function zip(files: Zipped[], { prefix = '', comment = '' } = {}): Buffer {
+function zip(files: Zipped[], { prefix = '', comment = '', isReversed = false } = {}): Buffer {
   let body = bytes(prefix)
-  let directory = bytes()
+  const headers: Buffer[] = []
   for (const { name, method = 8, flags = 0, ...file } of files) {
     const content = bytes(file.content)
     const packed = bytes(method === 8 ? deflateRawSync(content) : content, file.packedTail ?? '')
@@ -34,24 +37,17 @@ function zip(files: Zipped[], { prefix = '', comment = '' } = {}): Buffer {
     const header = (stated: Buffer) =>
       bytes(le(2, 20), le(2, flags), le(2, method), le(4, 0x210000), stated, le(2, name.length), le(2, 0))
     const isStreamed = (flags & 8) !== 0
-    directory = bytes(
-      directory,
-      'PK\x01\x02',
-      le(2, 20),
-      header(sums),
-      Buffer.alloc(10),
-      le(4, body.length),
-      name,
-    )
+    headers.push(bytes('PK\x01\x02', le(2, 20), header(sums), Buffer.alloc(10), le(4, body.length), name))
     body = bytes(
       body,
       'PK\x03\x04',
-      header(isStreamed ? Buffer.alloc(12) : sums),
+      header(file.localSums ?? (isStreamed ? Buffer.alloc(12) : sums)),
       file.localName ?? name,
       packed,
     )
-    body = bytes(body, isStreamed ? bytes('PK\x07\x08', sums) : '', file.gap ?? '')
+    body = bytes(body, isStreamed ? bytes(file.signature ?? 'PK\x07\x08', sums) : '', file.gap ?? '')
   }
+  const directory = bytes(...(isReversed ? headers.reverse() : headers))
   const count = le(2, files.length)
   const end = bytes(
     'PK\x05\x06',
@@ -116,6 +112,8 @@ export function* containers(): Generator<Case> {
   yield valid('archive of a set', holding(zip(listed(set))))
   yield valid('archive with updates', archived(afterRotation()))
   yield valid('archive written to a pipe', holding(zip(listed(bundle, { flags: 8 }))))
+  yield valid('archive with unsigned descriptors', holding(zip(listed(bundle, { flags: 8, signature: '' }))))
+  yield valid('archive whose directory has another order', holding(zip(files, { isReversed: true })))
   yield valid(
     'archive of a directory',
     holding(zip([{ name: 'proof/', content: '', method: 0 }, ...listed(bundle, {}, 'proof/')])),
@@ -133,6 +131,9 @@ export function* containers(): Generator<Case> {
     'with a name twice': holding(zip([{ name: ENTRY, content: entry({ id: 'other' }) }, ...files])),
     'with two proofs': holding(zip([...listed(bundle, {}, 'a/'), ...listed(bundle, {}, 'b/')])),
     'with a policy in another place': holding(zip([...files, { name: 'a/policy', content: POLICY }])),
+    'with its files in two places': withFirst({ name: `a/${files[0]!.name}` }),
+    'whose local header contradicts its descriptor': withFirst({ flags: 8, localSums: Buffer.alloc(12, 1) }),
+    'with strong encryption': withFirst({ flags: 0x40 }),
     'with another file that is encrypted': holding(
       zip([...files, { name: 'other', content: 'x', flags: 1 }]),
     ),
@@ -164,6 +165,8 @@ export function* containers(): Generator<Case> {
     holding(replaced(page, '"entries":', '\n "\\u0065ntries" : ')),
   )
   yield valid('page with CR LF and a byte order mark', holding(`\ufeff${page.replaceAll('\n', '\r\n')}`))
+  yield valid('page whose updates are null', paged(set, { updates: null }))
+  yield valid('page whose updates and anchors are no strings', paged(set, { updates: 1, anchors: {} }))
   yield malformed('page without data', holding(replaced(page, /\{.*\}/, 'null')))
   yield malformed('page without the element', holding(replaced(page, 'id="proofs"', 'id="other"')))
   yield malformed('page cut off', holding(page.slice(0, 5_000)))

@@ -206,7 +206,9 @@ export function* hybrids(): Generator<Case> {
   yield invalid('scalar that is not reduced', withBob(`${dash} ${name} ${unreduced}\n`), 'bad-signature')
 
   yield same('Ed25519 line with the time zero', withBob(tree.cosignEd25519(b, 0)))
-  yield rejected('short Ed25519 line', withBob(`${dash} ${name} ${base64(signature.subarray(0, -1))}\n`))
+  const cutAt = (end: number) => withBob(`${dash} ${name} ${base64(signature.subarray(0, end))}\n`)
+  yield invalid('short Ed25519 line', cutAt(-1), 'bad-signature')
+  yield rejected('Ed25519 line that ends within its time', cutAt(7))
   // Under the neutral element as a key, this signature is valid for every message.
   const neutral = bytes('\x01', Buffer.alloc(31))
   const weak = {

@@ -91,12 +91,12 @@ def _read_page(data: bytes) -> dict[str, bytes]:
         SET: canonical(mapping(found.get("proofs"), '"proofs"')),
         POLICY: string(found.get("policy"), '"policy"').encode(),
     }
-    if "updates" in found:
+    if isinstance(found.get("updates"), str):
         files[UPDATES[0]] = from_base64(found["updates"], '"updates"')
     for name, more in zip(UPDATES[1:], array(found.get("moreUpdates", []), '"moreUpdates"', 0, len(UPDATES) - 1)):
         files[name] = from_base64(more, '"moreUpdates"')
-    if "anchors" in found:
-        files[ANCHORS] = string(found["anchors"], '"anchors"').encode()
+    if isinstance(found.get("anchors"), str):
+        files[ANCHORS] = found["anchors"].encode()
     if "complete" in found:
         files[COMPLETE] = canonical(found["complete"])
     return files
