@@ -47,11 +47,11 @@ type Receipt struct {
 	Duplicate bool
 }
 
-// UnconfirmedError means that the context ended before the node confirmed finality. The event may still be recorded.
-// Recording it again with this id is safe.
+// UnconfirmedError means that the context ended, or a retry was refused, before the node confirmed finality. The event
+// may still be recorded. Recording it again with this id is safe.
 type UnconfirmedError struct {
 	EventID string
-	// Err is the context's error, and Last is why the last attempt failed.
+	// Err is why the retries ended, usually the context's error. Last is why the last attempt failed.
 	Err, Last error
 }
 
@@ -60,7 +60,7 @@ func (e *UnconfirmedError) Error() string {
 		e.EventID, e.Err, e.Last)
 }
 
-// Unwrap returns the context's error.
+// Unwrap returns Err.
 func (e *UnconfirmedError) Unwrap() error { return e.Err }
 
 type submission struct {
@@ -73,7 +73,7 @@ type submission struct {
 // Record submits an event, and waits until a checkpoint certificate covers it. It retries with exponential backoff
 // while the node is unreachable, overloaded or without a quorum.
 //
-// A refusal by the node is an [*Error]. If the context ends first, the error is an [*UnconfirmedError].
+// A refusal by the node is an [*Error]. If an attempt may have recorded the event, the error is an [*UnconfirmedError].
 func (c *Client) Record(ctx context.Context, event Event) (*Receipt, error) {
 	endpoint, err := c.endpoint()
 	if err != nil {
@@ -106,7 +106,11 @@ func (c *Client) Record(ctx context.Context, event Event) (*Receipt, error) {
 		}
 		retry, isTransient := errors.AsType[transient](err)
 		if !isTransient {
-			return nil, err
+			// Only a conflict shows that no earlier attempt has recorded the event.
+			if refusal, ok := errors.AsType[*Error](err); backoff == firstBackoff || ok && refusal.Code == "event-conflict" {
+				return nil, err
+			}
+			return nil, &UnconfirmedError{event.ID, errors.New("a retry cannot succeed"), err}
 		}
 		if ctx.Err() == nil {
 			last = retry.error

@@ -98,6 +98,19 @@ func TestReportsTheIDOfAnUnconfirmedEvent(t *testing.T) {
 	}
 }
 
+func TestARefusalDoesNotHideAnEarlierAttempt(t *testing.T) {
+	for code, isFinal := range map[string]bool{"unauthorized": false, "event-conflict": true} {
+		c, _ := scripted(t, respond(200, `{"result":{"id":"ab","status":"ordered"}}`),
+			respond(200, `{"error":{"code":-32000,"message":"no","data":{"code":"`+code+`"}}}`))
+		_, err := c.Record(t.Context(), event)
+		_, isRefused := errors.AsType[*client.Error](err)
+		_, isUnconfirmed := errors.AsType[*client.UnconfirmedError](err)
+		if isRefused != isFinal || isUnconfirmed == isFinal || !strings.Contains(err.Error(), code) {
+			t.Errorf("%s: got %v", code, err)
+		}
+	}
+}
+
 func TestSendsNoInvalidEvent(t *testing.T) {
 	c, bodies := scripted(t, respond(400, ""))
 	for _, e := range []client.Event{
