@@ -57,6 +57,7 @@ func readQuestion(v ijson.Value) Question {
 // Inquiry is what the verifier asked for. The sender of a proof chooses its questions and its period, so they must be
 // compared with this.
 type Inquiry struct {
+	// Question has an exact subject, if any: one with a * is refused.
 	Question Question
 	// From is the start of the period. The zero value stands for the beginning of 1970.
 	From time.Time
@@ -65,17 +66,19 @@ type Inquiry struct {
 }
 
 func (i Inquiry) checkAnsweredBy(c *Completeness) error {
-	if i.From.IsZero() {
-		i.From = time.Unix(0, 0)
-	}
+	// The times of a ledger are whole milliseconds from 1970 on.
+	i.From, i.To = time.UnixMilli(max(i.From.UnixMilli(), 0)), i.To.Truncate(time.Millisecond)
 	switch {
+	case strings.Contains(i.Question.Subject, "*"):
+		// Searches read the star as a pattern, so an empty list for it would mislead.
+		return undecided("bad-question", "the subject of a question must be exact, without *")
 	case c == nil:
 		return invalid("incomplete", "it is not a proof of completeness, so it does not show that nothing was left out")
 	case len(c.Questions) != 1 || c.Questions[0] != i.Question:
 		return invalid("other-question", "it answers %.300s, and not exactly %s", fmt.Sprint(c.Questions), i.Question)
 	case !c.From.Equal(i.From) || !i.To.IsZero() && !c.To.Equal(i.To):
-		return invalid("other-question", "it covers another period, from %s until before %s",
-			c.From.Format(InstantLayout), c.To.Format(InstantLayout))
+		return invalid("other-question", "it covers another period, from %s through %s",
+			c.From.Format(InstantLayout), c.To.Add(-time.Millisecond).Format(InstantLayout))
 	}
 	return nil
 }

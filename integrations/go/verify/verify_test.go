@@ -105,6 +105,20 @@ func TestNothingIsVerifiedWithoutTrust(t *testing.T) {
 	}
 }
 
+func TestInquiryIsReadAsByQatVerify(t *testing.T) {
+	answer := func(q Question) *Completeness {
+		return &Completeness{Questions: []Question{q}, From: time.Unix(0, 0), To: time.Unix(1, 0)}
+	}
+	web, pattern := Question{Subject: "web"}, Question{Subject: "web*"}
+	early := Inquiry{Question: web, From: time.Date(1900, 1, 1, 0, 0, 0, 0, time.UTC), To: time.Unix(1, 999)}
+	if err := early.checkAnsweredBy(answer(web)); err != nil {
+		t.Error(err)
+	}
+	if err := (Inquiry{Question: pattern}).checkAnsweredBy(answer(pattern)); !errors.Is(err, ErrUndecided) {
+		t.Errorf("the empty list for a literal star got %v", err)
+	}
+}
+
 func TestOversizedInputIsRefusedByItsSize(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, setFile)

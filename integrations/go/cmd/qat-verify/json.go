@@ -56,7 +56,11 @@ func (r jsonReporter) verified(input string, result *verify.Result, a *arguments
 		}
 	}
 	if c := result.Completeness; c != nil {
-		return r.print(object{"input": input, "ok": true, "origin": tree.Origin, "complete": completenessJSON(c)})
+		line := object{"input": input, "ok": true, "origin": tree.Origin, "complete": completenessJSON(c)}
+		if a.checkpoint == "" {
+			line["policy"] = object{"trusted": !a.trustBundled}
+		}
+		return r.print(line)
 	}
 	return nil
 }

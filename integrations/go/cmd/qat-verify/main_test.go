@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"strings"
 	"testing"
+
+	"quantum-audit-trail.example/qat/verify"
 )
 
 // test/go compares this command with "qat verify". These tests cover what only this one does.
@@ -38,6 +40,19 @@ func TestPrintsTheVerdict(t *testing.T) {
 		if exit != exitVerified || !strings.Contains(stdout.String(), want) {
 			t.Errorf("exit code %d, and no %q in %s%s", exit, want, &stdout, &stderr)
 		}
+	}
+}
+
+func TestSaysWhatTheSenderOfAListChose(t *testing.T) {
+	result := &verify.Result{Completeness: &verify.Completeness{}}
+	var text, json bytes.Buffer
+	_ = textReporter{out: &text}.verified("list", result, &arguments{checkpoint: "saved", inquiry: &verify.Inquiry{}})
+	if !strings.Contains(text.String(), "give --to") {
+		t.Errorf("got %s", &text)
+	}
+	_ = jsonReporter{&json}.verified("list", result, &arguments{trustBundled: true})
+	if !strings.Contains(json.String(), `"policy":{"trusted":false}`) {
+		t.Errorf("got %s", &json)
 	}
 }
 

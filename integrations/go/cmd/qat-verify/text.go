@@ -77,6 +77,9 @@ func (r textReporter) verified(input string, result *verify.Result, a *arguments
 	if result.Completeness != nil && a.inquiry == nil {
 		t.row("Its sender chose the question and the period. To check them, give yours: see qat-verify --help.")
 	}
+	if a.inquiry != nil && a.inquiry.To.IsZero() {
+		t.row("Its sender chose the end of the period. To check it, give --to.")
+	}
 	if len(a.paths) > 1 {
 		t.row()
 	}
