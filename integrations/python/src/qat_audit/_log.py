@@ -63,6 +63,9 @@ def log(
         raise ValueError('wait must be "ordered" or "final".')
     current = settings()
     event = new_event(source or current.source, type, subject, data, id)
+    if id is not None:
+        # An empty id must be refused: a random one in its place would let a retry record a duplicate.
+        event["id"] = id
     if time is not None:
         milliseconds(time)
         event["time"] = time.astimezone(timezone.utc).isoformat().replace("+00:00", "Z")

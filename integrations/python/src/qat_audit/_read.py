@@ -109,6 +109,8 @@ def prove(entry_id: str, *, policy: File | None = None, timeout: float = 30.0) -
 
     Raises NodeError, and the errors of `verify`.
     """
+    if not isinstance(entry_id, str):
+        raise TypeError("prove takes the id of an entry, such as receipt.id.")
     trusted = None if policy is None else read_policy(policy)
     if trusted:
         backend()

@@ -10,14 +10,14 @@ from pathlib import Path
 from typing import Any
 
 from ._errors import MalformedError, UndecidedError
-from ._proofs.complete import incomplete
+from ._proofs.asked import Period, read_asked
 from ._proofs.container import LIMITS, read_file, read_proof, unpack
-from ._proofs.encoding import canonical, milliseconds, reading
+from ._proofs.encoding import milliseconds, reading
 from ._proofs.keys import backend, read_jwk
 from ._proofs.notes import NOTE_BYTES_MAX, Checkpoint, parse_saved_checkpoint
 from ._proofs.policy import POLICY_BYTES_MAX, Policy, parse_policy
 from ._proofs.questions import Question
-from ._proofs.results import Completeness, Verified
+from ._proofs.results import Verified
 from ._proofs.verifier import verify_files
 
 #: The path of a file, or its content as bytes.
@@ -33,6 +33,8 @@ class Proof:
     def save(self, directory: str | os.PathLike[str]) -> None:
         """Writes a directory that every verifier reads. Raises FileExistsError if it has another proof."""
         path = Path(directory)
+        if path.suffix.lower() in (".zip", ".html"):
+            raise ValueError(f'A proof is saved as a directory. "qat prove --out {path.name}" writes such a file.')
         path.mkdir(parents=True, exist_ok=True)
         for name in LIMITS:
             if (path / name).exists():
@@ -48,7 +50,7 @@ def verify(
     checkpoint: File | None = None,
     keys: Iterable[Mapping[str, Any]] | None = None,
     questions: Sequence[Question] | None = None,
-    period: tuple[datetime, datetime] | None = None,
+    period: Period | None = None,
     now: datetime | None = None,
 ) -> Verified:
     """Returns what the proof shows, and only if all of it is valid.
@@ -57,7 +59,8 @@ def verify(
     policy: the ledger's trust policy, from somebody you trust. The policy in the proof is ignored.
     checkpoint: instead of a policy, a checkpoint that you have saved. No validator's key is trusted.
     keys: public JWKs, one of which must have signed each entry.
-    questions, period: demand a proof of completeness for exactly these.
+    questions, period: demand a proof of completeness for exactly these. The end is not part of the period. A start of
+    None is the beginning, and an end of None accepts the proof's own. Check `completeness.not_shown` in the result.
     now: the time by which signatures from the future are recognized; by default that of this machine.
 
     Raises InvalidProofError, MalformedError, UndecidedError or MissingExtraError.
@@ -66,6 +69,9 @@ def verify(
         raise TypeError("Give either policy= or checkpoint=, from a source that you trust and not from the proof.")
     if (questions is None) != (period is None):
         raise TypeError("Give both questions= and period=, or the sender of the proof could choose the other.")
+    asked = None if questions is None or period is None else read_asked(questions, period)
+    if isinstance(keys, (str, bytes, os.PathLike, Mapping)):
+        raise TypeError("keys= takes a list of JWKs, each as a dict.")
     backend()
     trusted: Policy | Checkpoint
     if policy is not None:
@@ -80,8 +86,8 @@ def verify(
     else:
         files = unpack(proof) if isinstance(proof, bytes) else read_proof(Path(proof))
     verified = verify_files(files, trusted, known, milliseconds(now or datetime.now(timezone.utc)))
-    if questions is not None and period is not None:
-        _check_asked(verified.completeness, questions, period)
+    if asked:
+        asked.check_answered(verified.completeness)
     return verified
 
 
@@ -105,12 +111,3 @@ def _read_trusted(file: File, limit: int, proof: Proof | File | None) -> bytes:
             )
             raise UndecidedError(message, "no-trusted-policy")
     return read_file(Path(file), limit)
-
-
-def _check_asked(found: Completeness | None, questions: Sequence[Question], period: tuple[datetime, datetime]) -> None:
-    if found is None:
-        raise incomplete("it only proves single entries")
-    if set(map(canonical, found.questions)) != set(map(canonical, questions)):
-        raise incomplete("it answers other questions than those that were asked")
-    if list(map(milliseconds, found.period)) != list(map(milliseconds, period)):
-        raise incomplete("it is about another period than the one that was asked for")

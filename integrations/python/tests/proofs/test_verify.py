@@ -72,6 +72,34 @@ class Verify(unittest.TestCase):
         with self.assertRaisesRegex(TypeError, "both"):
             verify("completeness/subject", questions=asked["questions"])
 
+    def test_reads_a_question_as_qat_verify_does(self):
+        web, end = [{"subject": "web"}], NOON + timedelta(seconds=12)
+        self.assertEqual(verify("completeness/subject", questions=web, period=(NOON, None)).completeness.period[1], end)
+        with self.assertRaisesRegex(qat.InvalidProofError, "from 2026-01-31T12:00:00") as raised:
+            verify("completeness/subject", questions=web, period=(None, None))
+        self.assertEqual(raised.exception.code, "other-question")
+        # The mistakes of the caller do not make a proof false. For a literal star, the empty list would be complete.
+        for questions in ([{"subject": "web*"}], [{"subjects": "web"}], [{"subject": ""}], [{}], [], web[0]):
+            with self.subTest(questions), self.assertRaises((TypeError, ValueError)):
+                verify("completeness/subject", questions=questions, period=(NOON, end))
+        for period in ((end, NOON), ("2026-01", None), (NOON.date(), None)):
+            with self.subTest(period), self.assertRaises((TypeError, ValueError)):
+                verify("completeness/subject", questions=web, period=period)
+
+    def test_says_what_keys_are(self):
+        for keys in ("team.jwk", {"kty": "AKP"}):
+            with self.assertRaisesRegex(TypeError, "list of JWKs"):
+                qat.verify(self.proof, policy=self.policy, keys=keys)
+
+    def test_refuses_masses_of_small_values_before_parsing_them(self):
+        proof = qat.Proof({"proofs.json": b"[" + b"{}," * 200_000 + b"0]"})
+        self.assert_fails(qat.MalformedError, "too-large", "more values", proof, policy=self.policy)
+
+    def test_saves_no_directory_with_the_name_of_a_file(self):
+        for name in ("proof.zip", "proof.HTML"):
+            with self.assertRaisesRegex(ValueError, "qat prove"):
+                qat.Proof({"proofs.json": b"{}"}).save(self.scratch / name)
+
     def test_names_a_file_that_it_cannot_use(self):
         self.assert_fails(qat.MalformedError, "file", "absent", self.scratch / "absent", policy=self.policy)
         self.assert_fails(qat.MalformedError, "file", "as bytes", self.proof, policy=self.policy.read_text())

@@ -50,6 +50,12 @@ class WithNode(unittest.TestCase):
         self.assertEqual((entry.id, entry.events[0]["id"]), (receipt.id, receipt.event["id"]))
         self.assertNotIn("policy-updates", qat.prove(receipt.id).files)
 
+    def test_refuses_mistaken_ids(self):
+        with self.assertRaisesRegex(qat.MalformedError, '"id"'):
+            qat.log("sample", "web", id="")
+        with self.assertRaisesRegex(TypeError, "receipt.id"):
+            qat.prove(7)
+
     def test_reports_refusals(self):
         with self.assertRaises(qat.NodeError) as raised:
             qat.prove("0" * 64)

@@ -20,8 +20,10 @@ _DEPTH_MAX = 64
 _EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
 _NONCHARACTERS = "".join(chr(plane + last) for plane in range(0, 0x110000, 0x10000) for last in (0xFFFE, 0xFFFF))
 _NOT_TEXT = re.compile(f"[\x00-\x1f\x7f-\x9f\ud800-\udfff\ufdd0-\ufdef{_NONCHARACTERS}]")
-_NOT_STRUCTURE = bytes(set(range(256)) - set(b'"[]{}'))
-_NESTING = dict(zip(b'[{]}"', (1, 1, -1, -1, 0)))
+_NOT_STRUCTURE = bytes(set(range(256)) - set(b'"[]{},'))
+_NESTING = dict(zip(b'[{]}",', (1, 1, -1, -1, 0, 0)))
+#: The densest large file, complete.json, has 13 bytes for each value. No leaf has room for so many values.
+_BYTES_PER_VALUE, _FREE_VALUES = 12, 100_000
 
 
 def shown(value: str) -> str:
@@ -56,6 +58,9 @@ def parse_json(data: bytes, limit: int) -> Any:
     # The depth comes first, because Python's parser is recursive.
     structure = data.replace(b"\\\\", b"").replace(b'\\"', b"").translate(None, _NOT_STRUCTURE)
     brackets = re.sub(b'"[^"]*"', b"", structure.replace(b'""', b""))
+    # A value takes up to 100 bytes of memory, so a small archive of "{},{},..." would otherwise take gigabytes.
+    if sum(map(brackets.count, b",[{")) > _FREE_VALUES + len(data) // _BYTES_PER_VALUE:
+        raise MalformedError("Its JSON has more values than a proof of its size.", "too-large")
     if any(depth > _DEPTH_MAX for depth in accumulate(map(_NESTING.__getitem__, brackets))):
         raise MalformedError(f"Its JSON is nested more than {_DEPTH_MAX} levels deep.")
     try:
@@ -223,6 +228,8 @@ def instant(value: Any, what: str) -> int:
 
 
 def milliseconds(time: datetime) -> int:
+    if not isinstance(time, datetime):
+        raise TypeError(f"A time must be a datetime with a time zone, not {type(time).__name__}.")
     if time.utcoffset() is None:
         raise ValueError("A datetime needs a time zone, such as datetime.timezone.utc.")
     return (time - _EPOCH) // timedelta(milliseconds=1)

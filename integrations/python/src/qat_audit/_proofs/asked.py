@@ -1,0 +1,52 @@
+"""The question that the caller asks of a proof of completeness, and whether a proof answers exactly that."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from datetime import datetime
+
+from .._errors import InvalidProofError, MalformedError
+from .complete import incomplete
+from .encoding import canonical, milliseconds
+from .questions import Question, read_question
+from .results import Completeness
+
+Period = tuple[datetime | None, datetime | None]
+
+
+@dataclass(frozen=True)
+class Asked:
+    questions: list[Question]
+    from_ms: int
+    #: None accepts any end.
+    to_ms: int | None
+
+    def check_answered(self, found: Completeness | None) -> None:
+        if found is None:
+            raise incomplete("it only proves single entries")
+        if sorted(map(canonical, found.questions)) != sorted(map(canonical, self.questions)):
+            raise InvalidProofError(f"The proof answers other questions: {found.questions!r:.300}.", "other-question")
+        start, end = found.period
+        if milliseconds(start) != self.from_ms or self.to_ms not in (None, milliseconds(end)):
+            message = f"The proof is about another period, from {start.isoformat()} until before {end.isoformat()}."
+            raise InvalidProofError(message, "other-question")
+
+
+def read_asked(questions: Sequence[Question], period: Period) -> Asked:
+    """Raises TypeError or ValueError, because a mistake of the caller does not make the proof false."""
+    if isinstance(questions, (str, Mapping)) or not questions:
+        raise TypeError('questions= takes a list such as [{"subject": "web"}].')
+    try:
+        checked = [read_question(question) for question in questions]
+    except MalformedError as error:
+        raise ValueError(str(error)) from None
+    # `query` reads the star as a pattern, so an empty list for it would mislead.
+    if any("*" in question.get("subject", "") for question in checked):
+        raise ValueError('A question needs the exact subject, without "*". Only source and type can be patterns.')
+    start, end = period
+    from_ms = 0 if start is None else max(milliseconds(start), 0)
+    to_ms = None if end is None else milliseconds(end)
+    if to_ms is not None and to_ms <= from_ms:
+        raise ValueError("The period must begin before it ends.")
+    return Asked(checked, from_ms, to_ms)
