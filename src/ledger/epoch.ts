@@ -7,6 +7,7 @@ import { sha256 } from '../crypto/hash.ts'
 import { invariant } from '../errors.ts'
 import { HASH_BYTES } from '../limits.ts'
 import { Frontier, type OnNode } from '../merkle/frontier.ts'
+import { atOnce } from '../steps.ts'
 import { type EpochRecord, epochRecordHash } from './epoch-record.ts'
 import {
   compareKeys,
@@ -192,11 +193,7 @@ export class OpenEpoch {
 
   /** `close` without pauses. */
   closeAtOnce(after: number, onNode?: OnNode): ClosedEpoch {
-    const steps = this.close(after, onNode)
-    for (;;) {
-      const { done, value } = steps.next()
-      if (done) return value
-    }
+    return atOnce(this.close(after, onNode))
   }
 
   /** The epoch after this one, whose record is `record`. */

@@ -6,8 +6,12 @@ import type { EpochRecord } from '../ledger/epoch-record.ts'
 import { compareKeys, type Row, type RowSource, rowHash } from '../ledger/epoch-rows.ts'
 import { splitPoint } from '../merkle/geometry.ts'
 import { EMPTY_ROOT, nodeHash } from '../merkle/hash.ts'
+import { atOnce } from '../steps.ts'
 import type { EpochProof, GivenRow } from './complete-file.ts'
 import { type Lookup, lookupsOf, type Question } from './complete-question.ts'
+
+/** Rows between two yields: a few ms. */
+const STEP_ROWS = 512
 
 /** The rows with the prefix of a lookup, and the neighbour on each side. */
 export function proveEpoch(
@@ -15,29 +19,46 @@ export function proveEpoch(
   source: RowSource,
   questions: readonly Question[],
 ): EpochProof {
+  return atOnce(proveEpochInSteps(record, source, questions))
+}
+
+/** Like `proveEpoch`, for a caller that has other work to do. */
+export function* proveEpochInSteps(
+  record: EpochRecord,
+  source: RowSource,
+  questions: readonly Question[],
+): Generator<undefined, EpochProof> {
   const { size } = source
+  let steps = 0
   /** By position: whether a lookup accepts the row. */
   const chosen = new Map<number, boolean>()
   for (const { prefix, accepts } of questions.flatMap(lookupsOf)) {
     const [start, end] = prefixRange(size, (at) => source.keyAt(at), prefix)
     for (let at = Math.max(0, start - 1); at < Math.min(size, end + 1); at++) {
       chosen.set(at, chosen.get(at) || (at >= start && at < end && accepts(source.keyAt(at))))
+      if (++steps % STEP_ROWS === 0) yield
     }
   }
-  const rows = [...chosen]
-    .sort(([a], [b]) => a - b)
-    .map(([at, isAccepted]): GivenRow => {
-      const [key, postings] = [source.keyAt(at), source.postingsAt(at)]
-      return isAccepted ? { at, key, postings } : { at, key, digest: sha256(postings) }
-    })
+  const rows: GivenRow[] = []
+  for (const at of Uint32Array.from(chosen.keys()).sort()) {
+    const [key, postings] = [source.keyAt(at), source.postingsAt(at)]
+    rows.push(chosen.get(at) ? { at, key, postings } : { at, key, digest: sha256(postings) })
+    if (++steps % STEP_ROWS === 0) yield
+  }
   const hashes: Uint8Array[] = []
   const skip = (): void => undefined
-  foldTree(size, rows, {
+  yield* foldTree(size, rows, {
     row: skip,
     join: skip,
     gap: (start, end) => void hashes.push(source.hashOf(start, end)),
   })
   return { record, rows, hashes }
+}
+
+/** How many rows a lookup has to test. */
+export function rowsWithPrefix(source: RowSource, { prefix }: Lookup): number {
+  const [start, end] = prefixRange(source.size, (at) => source.keyAt(at), prefix)
+  return end - start
 }
 
 /**
@@ -46,7 +67,7 @@ export function proveEpoch(
  */
 export function verifyEpoch(epoch: EpochProof, lookups: readonly Lookup[]): Row[][] {
   const { record, rows } = epoch
-  verifyRoot(epoch)
+  atOnce(verifyRootInSteps(epoch))
   const used = new Set<GivenRow>()
   const accepted = lookups.map(({ prefix, accepts }) => {
     const [start, end] = prefixRange(rows.length, (i) => rows[i]!.key, prefix)
@@ -66,14 +87,15 @@ export function verifyEpoch(epoch: EpochProof, lookups: readonly Lookup[]): Row[
   return accepted
 }
 
-function verifyRoot({ record, rows, hashes }: EpochProof): void {
+/** Verifies only that the rows are the epoch's. Throws ProofError. */
+export function* verifyRootInSteps({ record, rows, hashes }: EpochProof): Generator<undefined, void> {
   const isSorted = rows.every(
     ({ at, key }, i) =>
       at < record.rows && (i === 0 || (rows[i - 1]!.at < at && compareKeys(rows[i - 1]!.key, key) < 0)),
   )
   if (!isSorted) throw incomplete(record, 'has rows that are out of order')
   let taken = 0
-  const root = foldTree(record.rows, rows, {
+  const root = yield* foldTree(record.rows, rows, {
     row: (row) => rowHash(row.key, 'postings' in row ? sha256(row.postings) : row.digest),
     gap: () => hashes[taken++] ?? EMPTY_ROOT,
     join: nodeHash,
@@ -95,15 +117,22 @@ interface Fold<T> {
 }
 
 /** Walks the RFC 6962 tree of `size` rows from left to right. Undefined for the empty tree. */
-function foldTree<T>(size: number, rows: readonly GivenRow[], fold: Fold<T>): T | undefined {
+function* foldTree<T>(
+  size: number,
+  rows: readonly GivenRow[],
+  fold: Fold<T>,
+): Generator<undefined, T | undefined> {
   let next = 0
-  const visit = (start: number, end: number): T => {
+  function* visit(start: number, end: number): Generator<undefined, T> {
     if (next === rows.length || rows[next]!.at >= end) return fold.gap(start, end)
-    if (end - start === 1) return fold.row(rows[next++]!)
+    if (end - start === 1) {
+      if (++next % STEP_ROWS === 0) yield
+      return fold.row(rows[next - 1]!)
+    }
     const middle = start + splitPoint(end - start)
-    return fold.join(visit(start, middle), visit(middle, end))
+    return fold.join(yield* visit(start, middle), yield* visit(middle, end))
   }
-  return size === 0 ? undefined : visit(0, size)
+  return size === 0 ? undefined : yield* visit(0, size)
 }
 
 /** The positions `start` to `end` - 1 of the sorted keys that begin with `prefix`. */

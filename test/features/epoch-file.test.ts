@@ -6,13 +6,7 @@ import { rowsInMemory } from '../../src/ledger/epoch-rows.ts'
 import { PAYLOAD_TYPES } from '../../src/ledger/payload-types.ts'
 import { epochProofToJson } from '../../src/light/complete-file.ts'
 import { proveEpoch } from '../../src/light/complete-rows.ts'
-
-function finish<T>(steps: Generator<undefined, T>): T {
-  for (;;) {
-    const { done, value } = steps.next()
-    if (done) return value
-  }
-}
+import { atOnce } from '../../src/steps.ts'
 
 function epochOf(events: number, subject = 'job') {
   const open = new OpenEpoch(firstEpochStart())
@@ -22,7 +16,7 @@ function epochOf(events: number, subject = 'job') {
     submitter: 'ci',
   }))
   open.add({ seal: { firstIndex: 0, count: events, time: 1 }, leaves })
-  return { ...finish(closeToFile(open, 2)), rows: open.closeAtOnce(2).rows }
+  return { ...atOnce(closeToFile(open, 2)), rows: open.closeAtOnce(2).rows }
 }
 
 const rowsIn = (record, file: Uint8Array) =>
@@ -44,7 +38,7 @@ describe('the file of an epoch', () => {
         )
         assert.deepEqual(read, expected)
       }
-      assert.deepEqual(finish(verifiedCopy(record, file)), file)
+      assert.deepEqual(atOnce(verifiedCopy(record, file)), file)
     }
   })
 
@@ -67,7 +61,7 @@ describe('the file of an epoch', () => {
         return { record, rows: other.rows }
       },
     }
-    const { file } = finish(closeToFile(open, 2))
-    assert.throws(() => finish(verifiedCopy(record, file)), /does not match the recorded root/)
+    const { file } = atOnce(closeToFile(open, 2))
+    assert.throws(() => atOnce(verifiedCopy(record, file)), /does not match the recorded root/)
   })
 })

@@ -53,7 +53,10 @@ function directoryOf({ life, files, passes }: EpochHost): Directory {
       await slowly(() => files.delete(`${number}.${kind}`))
       numbers.get(kind)!.delete(number)
     },
-    read: (number, use) => use((at, length) => files.get(`${number}.rows`)!.subarray(at, at + length)),
+    async read(number, use) {
+      const file = files.get(`${number}.rows`)!
+      return use((at, length) => file.subarray(at, at + length))
+    },
   }
 }
 

@@ -20,7 +20,7 @@ export interface Directory {
   write(number: number, kind: Kind, bytes?: Uint8Array): Promise<void>
   remove(number: number, kind: Kind): Promise<void>
   /** Calls `use` with the open file of an epoch's rows. */
-  read<T>(number: number, use: (read: ReadAt) => T): T
+  read<T>(number: number, use: (read: ReadAt) => T | Promise<T>): Promise<T>
 }
 
 export async function openDirectory(path: string): Promise<Directory> {
@@ -49,10 +49,10 @@ export async function openDirectory(path: string): Promise<Directory> {
       await syncFolder(path)
       numbers.get(kind)!.delete(number)
     },
-    read(number, use) {
+    async read(number, use) {
       const file = openSync(pathOf(number, 'rows'), 'r')
       try {
-        return use((position, length) => {
+        return await use((position, length) => {
           const bytes = Buffer.allocUnsafe(length)
           return bytes.subarray(0, readSync(file, bytes, 0, length, position))
         })

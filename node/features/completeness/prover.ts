@@ -3,11 +3,12 @@ import { formatInstant, type JsonObject } from '../../../src/json.ts'
 import { type EpochRecord, epochRecordToJson } from '../../../src/ledger/epoch-record.ts'
 import type { RowSource } from '../../../src/ledger/epoch-rows.ts'
 import { type EpochProof, epochProofToJson, type Inquiry } from '../../../src/light/complete-file.ts'
-import { lookupsOf, type Question } from '../../../src/light/complete-question.ts'
-import { proveEpoch, verifyEpoch } from '../../../src/light/complete-rows.ts'
+import { type Lookup, lookupsOf, type Question } from '../../../src/light/complete-question.ts'
+import { proveEpochInSteps, rowsWithPrefix, verifyRootInSteps } from '../../../src/light/complete-rows.ts'
+import { rpcError } from '../../api/errors.ts'
 import type { RecordedEpoch } from '../../kernel/epochs.ts'
 import type { OnRead } from '../../kernel/service.ts'
-import { nextTurn } from '../../platform/clock.ts'
+import { inTurns, nextTurn } from '../../platform/clock.ts'
 import type { Ports } from './ports.ts'
 import type { RowStore } from './row-store.ts'
 
@@ -15,6 +16,11 @@ import type { RowStore } from './row-store.ts'
 const PAGE = { epochs: 512, bytes: 1_048_576, ms: 2_000 }
 /** What reading an epoch costs beyond its result, in bytes. */
 const EPOCH_COST = 16_384
+/** What each further step of a few milliseconds costs, in bytes. */
+const STEP_COST = 131_072
+/** Rows of one epoch that all lookups of a call may test: a few seconds. One lookup tests about 65,536 at most. */
+const EXAMINED_MAX = 1_048_576
+const LOOKUPS_AT_ONCE = 32
 
 export interface Page {
   readonly active: boolean
@@ -66,7 +72,9 @@ export class Prover {
     while (number <= last) {
       const recorded = (await ledger.leaves.recorded(number++))!
       const { record } = recorded
-      const proof = await this.#rows.use(record, (rows) => verifiedProof(record, rows, questions))
+      const proof = await this.#rows.use(record, (rows) =>
+        inTurns(clock, paidSteps(verifiedProof(record, rows, questions), onRead)),
+      )
       onRead(EPOCH_COST)
       if (proof) {
         epochs.push(epochProofToJson(proof))
@@ -85,9 +93,44 @@ export class Prover {
   }
 }
 
-/** No proof leaves the node that its own verifier refuses. */
-function verifiedProof(record: EpochRecord, rows: RowSource, questions: readonly Question[]): EpochProof {
-  const proof = proveEpoch(record, rows, questions)
-  verifyEpoch(proof, questions.flatMap(lookupsOf))
+/** The proof is verified against the recorded root, so that a file with wrong rows is found and replaced. */
+function* verifiedProof(
+  record: EpochRecord,
+  rows: RowSource,
+  questions: readonly Question[],
+): Generator<undefined, EpochProof> {
+  yield* checkExamined(record, rows, questions.flatMap(lookupsOf))
+  const proof = yield* proveEpochInSteps(record, rows, questions)
+  yield* verifyRootInSteps(proof)
   return proof
+}
+
+/** A read holds one of the few turns that all readers share, so its work needs a limit. */
+function* checkExamined(
+  { number }: EpochRecord,
+  rows: RowSource,
+  lookups: readonly Lookup[],
+): Generator<undefined, void> {
+  if (rows.size * lookups.length <= EXAMINED_MAX) return
+  let examined = 0
+  for (const [i, lookup] of lookups.entries()) {
+    examined += rowsWithPrefix(rows, lookup)
+    if (i % LOOKUPS_AT_ONCE === 0) yield
+  }
+  if (examined <= EXAMINED_MAX) return
+  const [count, limit] = [examined, EXAMINED_MAX].map((each) => each.toLocaleString('en-US'))
+  throw rpcError(
+    'invalid-params',
+    `These questions examine ${count} rows of epoch ${number}, and the limit is ${limit}. ` +
+      'Ask fewer at once, or use patterns that do not begin with "*".',
+  )
+}
+
+function* paidSteps<T>(steps: Iterator<undefined, T>, onRead: OnRead): Generator<undefined, T> {
+  for (;;) {
+    const step = steps.next()
+    if (step.done) return step.value
+    onRead(STEP_COST)
+    yield
+  }
 }

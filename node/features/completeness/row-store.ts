@@ -37,7 +37,7 @@ export class RowStore {
   }
 
   /** Calls `use` with the rows of a recorded epoch. It may throw if they are wrong. Undefined if the rows are gone. */
-  async use<T>(record: EpochRecord, use: (rows: RowsFile) => T): Promise<T | undefined> {
+  async use<T>(record: EpochRecord, use: (rows: RowsFile) => T | Promise<T>): Promise<T | undefined> {
     if (await this.#isDropped(record.number)) return undefined
     const found = await this.tryUse(record, use)
     if (found !== undefined || !(await this.restore(record))) return found
@@ -45,12 +45,12 @@ export class RowStore {
   }
 
   /** Like `use`, but only with the present file, which it deletes if it is corrupt. */
-  async tryUse<T>(record: EpochRecord, use: (rows: RowsFile) => T): Promise<T | undefined> {
+  async tryUse<T>(record: EpochRecord, use: (rows: RowsFile) => T | Promise<T>): Promise<T | undefined> {
     const { directory, logger } = this.#ports
     const { number } = record
     if (!directory.numbers('rows').has(number)) return undefined
     try {
-      return directory.read(number, (read) => use(new RowsFile(record, read)))
+      return await directory.read(number, (read) => use(new RowsFile(record, read)))
     } catch (error) {
       if (!isSendersFault(error) && systemCode(error) !== 'ENOENT' && systemCode(error) !== 'EIO') throw error
       logger.warn({ epoch: number, error: errorMessage(error) }, 'the file of an epoch is corrupt or missing')
