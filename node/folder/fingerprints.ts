@@ -1,11 +1,11 @@
 /**
  * Detects corruption of files that cannot carry a checksum, because people edit them or other programs read them. The node
- * records the SHA-256 of each in fingerprints.json. An edit changes the modification time of a file, and a failing disk does
- * not.
+ * records the SHA-256 of each in fingerprints.json. An edit changes the modification time of a file or replaces the file, and
+ * a failing disk does neither.
  */
 import { hash } from 'node:crypto'
-import { globSync } from 'node:fs'
-import { open, readFile, stat } from 'node:fs/promises'
+import { type BigIntStats, globSync } from 'node:fs'
+import { readFile, stat } from 'node:fs/promises'
 import { join, sep } from 'node:path'
 import { createFile, replaceFile } from '../platform/durable-file.ts'
 import { encodeState, verifyState } from '../platform/state-json.ts'
@@ -27,6 +27,8 @@ interface Fingerprint {
   readonly modifiedMs: number
   readonly size: number
   readonly sha256: string
+  /** Of the file and of its data directory. */
+  readonly identity?: { readonly file: string; readonly dir: string }
 }
 
 /** By path within the data directory. */
@@ -46,11 +48,10 @@ export async function compareFingerprints(dir: string): Promise<Comparison> {
   const corrupt: string[] = []
   for (const path of globSync(WATCHED, { cwd: dir }).sort()) {
     // Whoever needs a file that cannot be read reports that.
-    const now = await fingerprintOf(join(dir, path)).catch(() => undefined)
+    const now = await fingerprintOf(dir, path).catch(() => undefined)
     if (!now) continue
     const before = recorded?.[path]
-    const isCorrupt =
-      before?.modifiedMs === now.modifiedMs && before.size === now.size && before.sha256 !== now.sha256
+    const isCorrupt = before !== undefined && before.sha256 !== now.sha256 && !wasEdited(before, now)
     if (isCorrupt) corrupt.push(path)
     files[path] = isCorrupt ? before : now
   }
@@ -76,6 +77,13 @@ export async function recordFingerprints(dir: string): Promise<void> {
   else if (!before.equals(bytes)) await replaceFile(path, bytes)
 }
 
+function wasEdited(before: Fingerprint, now: Fingerprint): boolean {
+  // In a copy of the data directory, all files are new ones.
+  const wasReplaced =
+    before.identity?.dir === now.identity?.dir && before.identity?.file !== now.identity?.file
+  return wasReplaced || before.modifiedMs !== now.modifiedMs || before.size !== now.size
+}
+
 async function readRecorded(dir: string): Promise<Fingerprints | undefined> {
   const bytes = await readFile(join(dir, FILES.fingerprints)).catch(() => undefined)
   try {
@@ -85,18 +93,24 @@ async function readRecorded(dir: string): Promise<Fingerprints | undefined> {
   }
 }
 
-async function fingerprintOf(path: string): Promise<Fingerprint | undefined> {
+async function fingerprintOf(dir: string, name: string): Promise<Fingerprint | undefined> {
+  const path = join(dir, name)
+  const first = await stat(path, { bigint: true })
   // A key may be a named pipe, which must not be read here.
-  if (!(await stat(path)).isFile()) return undefined
-  const file = await open(path, 'r')
-  try {
-    const bytes = await file.readFile()
-    const sha256 = hash('sha256', bytes)
-    bytes.fill(0)
-    const modifiedMs = Math.round((await file.stat()).mtimeMs)
-    // Reproducible builds and some file systems give different contents the same whole second.
-    return modifiedMs % 1_000 === 0 ? undefined : { modifiedMs, size: bytes.length, sha256 }
-  } finally {
-    await file.close()
-  }
+  if (!first.isFile()) return undefined
+  const bytes = await readFile(path)
+  const sha256 = hash('sha256', bytes)
+  bytes.fill(0)
+  // After an edit during the read, the hash and the time may belong to different versions.
+  if ((await stat(path, { bigint: true })).ctimeNs !== first.ctimeNs) return undefined
+  const modifiedMs = Math.round(Number(first.mtimeNs / 1_000n) / 1_000)
+  // Reproducible builds and some file systems give different contents the same whole second.
+  if (modifiedMs % 1_000 === 0) return undefined
+  const identity = { file: identityOf(first), dir: identityOf(await stat(dir, { bigint: true })) }
+  return { modifiedMs, size: bytes.length, sha256, identity }
+}
+
+/** File systems reuse the numbers of inodes at once. */
+function identityOf({ ino, birthtimeNs }: BigIntStats): string {
+  return `${ino}-${birthtimeNs}`
 }

@@ -1,7 +1,7 @@
 /** fsck names a changed byte in the files of a data directory that lie outside of all stores. */
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
-import { mkdir, mkdtemp, readFile, rm, utimes, writeFile } from 'node:fs/promises'
+import { cp, mkdir, mkdtemp, readFile, rename, rm, utimes, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join, relative } from 'node:path'
 import { checkOtherFiles } from '../../node/folder/check-files.ts'
@@ -49,6 +49,27 @@ describe('the files beside the stores', () => {
       await put(file, encrypted)
     }
     assert.deepEqual(await named(), [])
+  })
+
+  it('takes a file that was replaced as edited, even if its size and time were preserved', async () => {
+    await put('qat.yaml', 'port: 8480')
+    await recordFingerprints(dir)
+    // As sed -i and touch -r do.
+    await put('draft', 'port: 8490')
+    await rename(join(dir, 'draft'), join(dir, 'qat.yaml'))
+    await refuseCorruptFiles(dir)
+    await recordFingerprints(dir)
+    await flip('qat.yaml', 7)
+    assert.deepEqual(await named(), ['qat.yaml'])
+  })
+
+  it('accepts a copy of the data directory, and finds corruption in it', async () => {
+    await put('original/qat.yaml', 'port: 8480')
+    await recordFingerprints(join(dir, 'original'))
+    await cp(join(dir, 'original'), join(dir, 'copy'), { recursive: true, preserveTimestamps: true })
+    await refuseCorruptFiles(join(dir, 'copy'))
+    await flip('copy/qat.yaml', 7)
+    await assert.rejects(refuseCorruptFiles(join(dir, 'copy')), { code: 'folder-damaged' })
   })
 
   it('takes files with the fixed time of a reproducible build as edited', async () => {
