@@ -5,7 +5,7 @@ import { appliedHeight } from './fsck-chain.ts'
 import { IndexFile } from './index/index-file.ts'
 import { closeAll, readIndexFolder } from './index/index-folder.ts'
 import { IndexView } from './index/index-view.ts'
-import { Gap, MemoryPart, type Part } from './index/part.ts'
+import { Gap, MemoryPart, type Part, UNWRITTEN_BUFFERS_MAX } from './index/part.ts'
 import type { BlockSource } from './index/ports.ts'
 import { Amendments } from './index-amendments.ts'
 import { blockSource } from './index-source.ts'
@@ -19,8 +19,7 @@ import { BUFFER_BYTES } from './live-index.ts'
 import { readApplied } from './records.ts'
 import { siftValue } from './sift.ts'
 
-/** More records than a node has in memory, and can lose in a crash. */
-const UNWRITTEN_BYTES_MAX = 32 * BUFFER_BYTES
+const UNWRITTEN_BYTES_MAX = UNWRITTEN_BUFFERS_MAX * BUFFER_BYTES
 
 export async function inspectIndex(
   below: Kv,

@@ -5,14 +5,22 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { opensslSuite } from '../../node/crypto/openssl.ts'
+import { Lifecycle } from '../../node/ledger/lifecycle.ts'
+import { createLogger } from '../../node/platform/logger.ts'
+import { BlockFiles } from '../../node/store/block-files.ts'
 import { checkFolder } from '../../node/store/check-folder.ts'
+import { FiledKv } from '../../node/store/filed-kv.ts'
+import { IndexFile } from '../../node/store/index/index-file.ts'
+import { hashOfKey } from '../../node/store/index/index-view.ts'
 import { merge, pack, unpack } from '../../node/store/index/pages.ts'
-import { AMENDMENTS, LOOKUPS } from '../../node/store/keys.ts'
+import { openIndexedKv } from '../../node/store/indexed-kv.ts'
+import { AMENDMENTS, blockKey, LOOKUPS } from '../../node/store/keys.ts'
 import type { Kv } from '../../node/store/kv.ts'
 import { LedgerStore } from '../../node/store/ledger-store.ts'
 import { openLevel } from '../../node/store/level.ts'
 import { openStoreFolder } from '../../node/store/open-store.ts'
-import { toHex } from '../../src/bytes.ts'
+import { equalBytes, toHex, u64 } from '../../src/bytes.ts'
+import { sha256 } from '../../src/crypto/hash.ts'
 import { refused } from '../ledger/fixture.ts'
 import { memoryKv } from '../support/memory-kv.ts'
 import { blockFilesOf, type Chain, fillStore, makeChain } from './fixture.ts'
@@ -117,6 +125,34 @@ describe('the index files', function () {
     )
   })
 
+  const keysFrom = (first: number, count: number) =>
+    Array.from({ length: count }, (_, i) => `E${Buffer.from(sha256(u64(first + i))).toString('latin1')}`)
+  const fileOf = (pages: Iterable<Buffer>, records: number) =>
+    IndexFile.write(join(folder, 'loose'), { from: 0, to: 0, blockHash: '00'.repeat(32), records, pages })
+  const fileWith = (keys: string[]) =>
+    fileOf(merge([[pack(keys.toSorted().map((key) => ({ key, value: 'twelve bytes' })))]]), keys.length)
+
+  it('merge files that take several reads', async () => {
+    const keys = [keysFrom(0, 12_000), keysFrom(12_000, 6_000)]
+    const inputs = await Promise.all(keys.map(fileWith))
+    const merged = await fileOf(merge(inputs.map((file) => file.pages())), 18_000)
+    const found = Array.from(merged.rows({ from: 'E', to: 'F', reverse: false }), ({ key }) => key)
+    for (const file of [...inputs, merged]) file.close()
+    assert.deepEqual(found, keys.flat().sort())
+  })
+
+  it('do not take a page of another file for their own', async () => {
+    const keys = keysFrom(0, 400).sort()
+    // The second has the same first key, like the input of a merge.
+    for (const others of [keysFrom(400, 400), keys.filter((_, i) => i % 2 === 0)]) {
+      const [file, other] = [await fileWith(keys), await fileWith(others)]
+      const path = ({ name }) => join(folder, 'loose', name)
+      writeFileSync(path(file), readFileSync(path(other)).subarray(0, 5_000), { flag: 'r+' })
+      assert.throws(() => file.find(keys[1], hashOfKey(keys[1])), /corrupt page/)
+      for (const each of [file, other]) each.close()
+    }
+  })
+
   const DAMAGE = {
     'a corrupt page': () => flip(files()[0], 10),
     'a corrupt footer': () => flip(files()[0], -40),
@@ -156,6 +192,18 @@ describe('the index files', function () {
     await answersLikeTwin()
   })
 
+  it('report a loss that is larger than a crash can explain', async () => {
+    rmSync(join(folder, 'index'), { recursive: true })
+    await open()
+    const events = []
+    store.indexes.watch(({ kind, from, to }) => events.push([kind, from, to]))
+    await store.indexes.settle()
+    assert.deepEqual(events, [
+      ['corrupt', 0, 8],
+      ['rebuilt', 0, 8],
+    ])
+  })
+
   it('are not taken from another chain', async () => {
     const other = await openStoreFolder(join(folder, 'other'))
     await (await fillStore(other, await makeChain(8, 1))).close()
@@ -180,6 +228,52 @@ describe('the index files', function () {
     await store.indexes.settle()
     await store.reopen()
     await answersLikeTwin()
+  })
+
+  it('make the node step down if a read waits too long for a rebuild, until that has ended', async () => {
+    rmSync(files()[0])
+    const slow = Promise.withResolvers<void>()
+    const below = new FiledKv(await openLevel(folder), new BlockFiles(folder))
+    const get = below.get.bind(below)
+    below.get = async (key) => (equalBytes(key, blockKey(1)) ? slow.promise.then(() => get(key)) : get(key))
+    raw = await openIndexedKv(below, join(folder, 'index'))
+    try {
+      store = await LedgerStore.open(raw, chain.genesis, { reserveBytes: 0 })
+      store.indexes.waitMs = 1
+      let [checkDisk, logged, starts] = [() => {}, () => {}, 0]
+      const logger = createLogger('test', 'silent')
+      logger.warn = logger.info = () => logged()
+      const checked = () => {
+        const done = new Promise<void>((resolve) => (logged = resolve))
+        checkDisk()
+        return done.then(() => new Promise(setImmediate))
+      }
+      const lifecycle = new Lifecycle({
+        ...{ store, logger, onFatal: assert.fail },
+        clock: {
+          every(_, check) {
+            checkDisk = check
+            return () => {}
+          },
+        },
+        open: async () => ({ start: () => starts++, halt() {}, async ended() {}, async stop() {} }),
+      })
+      await lifecycle.open()
+      lifecycle.start()
+      const [old] = chain.blocks[1].entries
+      await store.leaves.recorded(old).catch((error) => lifecycle.failed(error))
+      await checked()
+      assert.match(lifecycle.suspended.message, /is being rebuilt/)
+      assert.equal(starts, 1)
+      slow.resolve()
+      await store.indexes.settle()
+      await checked()
+      assert.equal(lifecycle.suspended, undefined)
+      assert.equal(starts, 2)
+      await answersLikeTwin()
+    } finally {
+      slow.resolve()
+    }
   })
 
   it('follow pruning: at once, after a restart, after a rebuild, and when they are rewritten', async () => {

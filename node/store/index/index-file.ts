@@ -8,7 +8,8 @@
  * | filter | of all keys (filter.ts) |
  * | footer | first height, last height, records, pages and offset of the directory, u48 each; hash of the last block (32); CRC-32 of all bytes from the directory on |
  *
- * Directory and filter are verified when the file is opened, and stay in memory. A page is verified at each read.
+ * Directory and filter are verified when the file is opened, and stay in memory. A page is verified at each read, by its
+ * checksum and by the range of keys that the directory gives it.
  */
 import { randomBytes } from 'node:crypto'
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
@@ -134,6 +135,7 @@ export class IndexFile implements Part {
     }
   }
 
+  /** A page is valid only until the next one is requested. */
   *pages(): Generator<Buffer> {
     for (const pages of this.#steps()) yield* pages
   }
@@ -159,11 +161,13 @@ export class IndexFile implements Part {
     await rm(join(this.#directory, this.name), { force: true })
   }
 
+  /** All steps share one buffer. A merge seldom triggers the garbage collector, so separate ones would pile up. */
   *#steps(): Generator<Buffer[]> {
+    const step = Buffer.allocUnsafe(Math.min(this.bytes, 2 * STEP_BYTES))
     for (let next = 0; next < this.#pageCount && this.#descriptor !== undefined; ) {
       const [first, start] = [next, this.#startOf(next)]
       while (next < this.#pageCount && this.#startOf(next) - start < STEP_BYTES) next++
-      const bytes = this.#read(start, this.#startOf(next))
+      const bytes = this.#read(start, this.#startOf(next), step)
       const at = (number: number) => this.#startOf(number) - start
       yield Array.from({ length: next - first }, (_, i) =>
         this.#contentOf(bytes.subarray(at(first + i), at(first + i + 1)), first + i),
@@ -173,12 +177,12 @@ export class IndexFile implements Part {
 
   /** The last page whose first key is at most `key`, or -1. */
   #pageOf(key: Binary): number {
-    const slots = this.#slots
-    const isPast = (number: number) => {
-      const at = number * SLOT_BYTES + NUMBER_BYTES + 1
-      return slots.toString('latin1', at, at + slots[at - 1]!) > key
-    }
-    return firstWhere(this.#pageCount, isPast) - 1
+    return firstWhere(this.#pageCount, (number) => this.#firstKey(number) > key) - 1
+  }
+
+  #firstKey(number: number): Binary {
+    const at = number * SLOT_BYTES + NUMBER_BYTES + 1
+    return this.#slots.toString('latin1', at, at + this.#slots[at - 1]!)
   }
 
   #startOf(number: number): number {
@@ -191,8 +195,16 @@ export class IndexFile implements Part {
 
   #contentOf(bytes: Buffer, number: number): Buffer {
     const page = bytes.subarray(0, -CHECKSUM_BYTES)
-    if (crc32(page, number) === bytes.readUInt32BE(page.length)) return page
+    if (crc32(page, number) === bytes.readUInt32BE(page.length) && this.#fits(page, number)) return page
     throw this.#corrupt(`has a corrupt page at byte ${this.#startOf(number)}`)
+  }
+
+  /** Most pages have the same size, so the checksum alone would accept the page that another file has at this place. */
+  #fits(page: Buffer, number: number): boolean {
+    if (keyAt(page, 0) !== this.#firstKey(number)) return false
+    let last = 0
+    for (let at = 0; at < page.length; at = endOfRecord(page, at)) last = at
+    return number + 1 === this.#pageCount || keyAt(page, last) < this.#firstKey(number + 1)
   }
 
   #readTail(): Buffer {
@@ -205,8 +217,8 @@ export class IndexFile implements Part {
     throw this.#corrupt('has a corrupt directory, filter or footer')
   }
 
-  #read(start: number, end: number): Buffer {
-    const bytes = Buffer.allocUnsafe(end - start)
+  #read(start: number, end: number, into?: Buffer): Buffer {
+    const bytes = into?.subarray(0, end - start) ?? Buffer.allocUnsafe(end - start)
     let length: number
     try {
       length = readSync(this.#descriptor!, bytes, 0, bytes.length, start)

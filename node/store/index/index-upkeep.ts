@@ -6,7 +6,7 @@ import { type FileBuilder, filesToMerge } from './file-builder.ts'
 import { IndexFile } from './index-file.ts'
 import { closeAll, filesAmong } from './index-folder.ts'
 import { hashOfKey, type IndexView } from './index-view.ts'
-import { Gap, type Heights, type Part } from './part.ts'
+import { Gap, type Heights, type Part, UNWRITTEN_BUFFERS_MAX } from './part.ts'
 import type { Amended, Change } from './ports.ts'
 
 /** What an operator should know. Rebuilding the newest records after a crash is normal, and is reported only if it fails. */
@@ -36,6 +36,7 @@ export class IndexUpkeep {
   readonly #ports: UpkeepPorts
   /** The files that a rebuild has written so far. It continues behind them after a failure. */
   readonly #replacements = new Map<Part, IndexFile[]>()
+  readonly #reported = new Set<Part>()
   readonly #stop = new AbortController()
   /** Ends a merge for the sake of a rebuild. */
   #interrupt = new AbortController()
@@ -115,16 +116,23 @@ export class IndexUpkeep {
     const { builder, bufferBytes, onEvent, onProgress } = this.#ports
     const { signal } = this.#stop
     const { from, to } = part
-    const report = part instanceof Gap && part.isExpected ? () => {} : onEvent
-    let files = this.#replacements.get(part)
-    if (!files) report({ kind: 'corrupt', from, to, problem: part.problem!.message })
-    files ??= []
+    const files = this.#replacements.get(part) ?? []
     this.#replacements.set(part, files)
+    const reportLoss = () => {
+      const bytes = files.reduce((sum, file) => sum + file.bytes, 0)
+      const isFromCrash =
+        part instanceof Gap && part.isExpected && bytes < UNWRITTEN_BUFFERS_MAX * bufferBytes
+      if (isFromCrash || this.#reported.has(part)) return
+      this.#reported.add(part)
+      onEvent({ kind: 'corrupt', from, to, problem: part.problem!.message })
+    }
+    reportLoss()
     const paced = inSlices(signal)
     try {
       for (let next = (files.at(-1)?.to ?? from - 1) + 1; next <= to; next = files.at(-1)!.to + 1) {
         files.push(await builder.fromBlocks(next, to, bufferBytes, paced))
         onProgress(files.at(-1)!.to)
+        reportLoss()
         for (let inputs = filesToMerge(files); inputs; inputs = filesToMerge(files)) {
           const merged = await builder.merged(inputs, signal)
           if (!merged) break
@@ -138,7 +146,8 @@ export class IndexUpkeep {
     }
     this.#replacements.delete(part)
     await this.#replace([part], files)
-    report({ kind: 'rebuilt', from, to, records: files.reduce((sum, { records }) => sum + records, 0) })
+    if (!this.#reported.delete(part)) return
+    onEvent({ kind: 'rebuilt', from, to, records: files.reduce((sum, { records }) => sum + records, 0) })
   }
 
   /** Rewrites the files that have the changed keys. Returns the changes that no file could take. */

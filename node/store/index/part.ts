@@ -33,12 +33,15 @@ export class MemoryPart extends RecentWrites implements Part {
   }
 }
 
+/** A node has fewer buffers of records than this in memory, and so loses fewer in a crash. */
+export const UNWRITTEN_BUFFERS_MAX = 32
+
 /** Blocks whose records are missing. Any record may be among them, so every read fails. */
 export class Gap implements Part {
   readonly from: number
   readonly to: number
   readonly problem: CorruptFile
-  /** Whether a crash explains it: the newest records are only in memory. */
+  /** Whether a crash may explain it: the newest records are only in memory. */
   readonly isExpected: boolean
 
   constructor(directory: string, { from, to }: Heights, isExpected: boolean, cause?: CorruptFile) {
