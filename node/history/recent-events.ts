@@ -43,6 +43,8 @@ export class RecentEvents {
   #onEvents: ((count: number) => void) | undefined
   #place: Place | undefined
   #events: RecordedEvent[] = []
+  /** Stands in while the days are read again: a part of them could have a success without the later failure. */
+  #former: readonly RecordedEvent[] | undefined
   #ledger = ''
   #isWhole = false
 
@@ -67,7 +69,7 @@ export class RecentEvents {
 
   /** In the order of the ledger. The list grows. When old events go, another list replaces it. */
   get events(): readonly RecordedEvent[] {
-    return this.#events
+    return this.#former ?? this.#events
   }
 
   /** Undefined if `events` has all events. */
@@ -122,6 +124,7 @@ export class RecentEvents {
       this.#place = { ...this.#place, start: seal.firstIndex + seal.count + 1, previous: hash }
       onProgress(this.#place.start - start, log.size - start)
     }
+    this.#former = undefined
     // Old events go a day at a time, because that costs as much as there are events.
     if (this.#events[0] && this.#events[0].recordedMs < fromMs - DAY)
       this.#events = this.#events.filter(({ recordedMs }) => recordedMs >= fromMs)
@@ -130,6 +133,7 @@ export class RecentEvents {
   /** Reads the days again, and from now on keeps all events. */
   readAll(why: string, onProgress?: OnProgress): Promise<void> {
     this.#widen(why)
+    this.#former = this.events
     this.#place = undefined
     this.#events = []
     return this.read(onProgress)

@@ -10,6 +10,7 @@ import {
 import { Judge } from '../../node/features/gate/judge.ts'
 import { readControlMap } from '../../node/features/reports/controls/control-map.ts'
 import { CONTROL_MAPS } from '../../node/features/reports/controls/control-maps.ts'
+import { proveGaps } from '../../node/features/reports/gap-proof.ts'
 import { answerAll } from '../../node/features/reports/questions/answer-all.ts'
 import { unclassifiedIn } from '../../node/features/reports/questions/unclassified.ts'
 import { selectionOf } from '../../node/features/reports/report-selection.ts'
@@ -63,7 +64,7 @@ async function read({ source, call }, days: number, selection?) {
 }
 
 function judged(recent, { source }, event, workload) {
-  const asked = recordedEvent(event, { index: recent.size, recordedMs: source.now(), submitter: 'ci' })
+  const asked = recordedEvent(event, { index: Infinity, recordedMs: source.now(), submitter: 'ci' })
   return comparable(new Judge(recent.events, RULES).judge(asked, workload))
 }
 
@@ -255,6 +256,40 @@ describe('reading only the entries that concern a gate or a report', function ()
       await read(later, 30, selection)
       assert.equal(later.calls.filter(([method]) => method === 'epoch.close').length, 1)
     })
+  })
+
+  it('keeps the events that it has until it has read all again, also if that fails', async () => {
+    const ledger = await EpochLedger.found()
+    const [event, [workload]] = [BY_LINKS[0], RULES.workloads]
+    for (const [i, type] of ['test.passed', 'test.failed', 'other', 'other'].entries())
+      await ledger.append(TIME + (i + 1) * DAY, ledger.events({ type, commit: COMMITS[0] }))
+    const node = await ledger.serve()
+    const recent = await read(node, 30, selectionFor(event, workload, RULES))
+    const verdict = () => judged(recent, node, event, workload)[0].against
+    const verdicts = new Set([verdict()])
+    const interrupt = () => {
+      verdicts.add(verdict())
+      if (recent.size > 8) throw new Error('The node is gone.')
+    }
+    await assert.rejects(recent.readAll('a test asks for it', interrupt), /gone/)
+    verdicts.add(verdict())
+    await recent.read()
+    assert.equal(recent.events.length, 4)
+    assert.deepEqual([...verdicts], [verdict()])
+    assert.match(verdict(), /ended with "failed"/)
+  })
+
+  it('proves a gap only with all types that could fill it', async () => {
+    const ledger = await EpochLedger.found()
+    for (const day of [1, 2, 3, 4])
+      await ledger.append(TIME + day * DAY, ledger.events({ type: 'com.github.star.created' }))
+    const { source, call } = await ledger.serve()
+    const map = readControlMap(CONTROL_MAPS.soc2)
+    const range = { fromMs: TIME, toMs: TIME + 2 * DAY, declarations: DECLARATIONS }
+    const period = await readPeriod(source, range, undefined, { call, selection: selectionOf(map) })
+    const lacking = new Map(['deployment', 'incident'].map((name) => [name, map.groups.get(name)]))
+    // GitHub reports deployments, but no incidents.
+    assert.deepEqual([...(await proveGaps(period, lacking, [])).gaps.proved.keys()], ['incident'])
   })
 
   it('reads the ledger again for new rules of a server only if they need other events', () => {

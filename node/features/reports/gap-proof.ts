@@ -114,18 +114,15 @@ function questionFor({ event, leaf }: Shown): Question {
   return type === undefined ? { payloadType } : { type }
 }
 
-/** None if the index cannot show the gap: the period has events of a type that counts with other data. */
+/** None if the index cannot show the gap, as when the period has events of a type that counts with other data. */
 function gapQuestions(group: Group, { events, fromMs, toMs }: Period, pairs: readonly Pair[]): Question[] {
   const mayCount = (event: RecordedEvent) => mayBeIn(group, event) || itemsOf(event, group).length > 0
   if (events.some((event) => event.recordedMs >= fromMs && event.recordedMs < toMs && mayCount(event)))
     return []
   const others = [...new Set(pairs.filter((pair) => !mayBeIn(group, pair)).map(({ type }) => type))]
-  const patterns = [
-    ...new Set([...(group.types ?? []), ...(group.kinds ?? []).flatMap(typePatternsOf)]),
-  ].filter(
-    // It would list unrelated entries.
-    (pattern) => !others.some((type) => matches(pattern, type)),
-  )
+  const patterns = [...new Set([...(group.types ?? []), ...(group.kinds ?? []).flatMap(typePatternsOf)])]
+  // Such a pattern would list unrelated entries, and the other patterns alone do not prove the gap.
+  if (patterns.some((pattern) => others.some((type) => matches(pattern, type)))) return []
   const isOfMembers = MEMBERSHIP_TYPES.some((type) => mayBeIn(group, { source: '', type }))
   return [
     ...patterns.map((type) => ({ type })),
