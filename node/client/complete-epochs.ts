@@ -84,8 +84,8 @@ function pageOf(value: Json): FetchedEpochs & { readonly next: number | undefine
   }
 }
 
-/** Shorter than the time that callers give each call. */
-const CLOSE_WAIT_MS = 5_000
+/** Shorter than the silence after which a client says that the node has not responded. */
+const CLOSE_WAIT_MS = 2_000
 
 /**
  * Has the ledger end its open epoch, unless final epochs reach `until` already. Without `until`, they will cover all

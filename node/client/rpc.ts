@@ -42,7 +42,7 @@ const HASTY_SHARE = 0.8
 export const LINEARIZABLE_MS = WAIT_MS_DEFAULT + ANSWER_SLACK_MS
 /** After this time, the caller is told why a call waits: because calls fail, or because there is no answer yet. */
 const NOTICE_FAILURE_MS = 1_000
-const NOTICE_SILENCE_MS = 3_000
+export const NOTICE_SILENCE_MS = 3_000
 const BACKOFF_MS_MIN = 100
 const BACKOFF_MS_MAX = 2_000
 
