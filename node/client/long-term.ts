@@ -1,9 +1,13 @@
 /** What a verifier can add to a trust policy, or use instead: a saved checkpoint, time stamps and compromised keys. */
+
 import { fromUtf8 } from '../../src/bytes.ts'
+import type { SignatureSuite } from '../../src/crypto/suite.ts'
 import { isSendersFault } from '../../src/errors.ts'
-import { type Anchor, decodeAnchors } from '../../src/light/anchors.ts'
+import { decodeAnchors } from '../../src/light/anchors.ts'
 import { ANCHORS_FILE, type ProofFiles } from '../../src/light/handed-proof.ts'
-import { type Compromised, cosignerKeyId, type TokenCheck } from '../../src/light/standing.ts'
+import { cosignerKeyId, Standing, type TokenCheck } from '../../src/light/standing.ts'
+import type { verifyBundle } from '../../src/light/verify.ts'
+import { verifyWithCheckpoint } from '../../src/light/verify-saved.ts'
 import type { Checkpoint } from '../../src/notes/checkpoint.ts'
 import { parsePolicy } from '../../src/notes/policy.ts'
 import { gatewayName } from '../api/own-event.ts'
@@ -23,11 +27,11 @@ export interface Knowledge {
   readonly compromised?: readonly CompromisedKey[] | undefined
 }
 
-/** The same, applied to one proof. */
-export interface LongTerm extends Omit<Knowledge, 'compromised'> {
-  readonly anchors: readonly Anchor[]
-  readonly compromised: Compromised
-  readonly submitters: Compromised
+/** The same, applied to one proof. It brings its own code, which the dashboard's bundle therefore lacks. */
+export interface LongTerm {
+  /** Replaces the verification by a policy, if there is a saved checkpoint. */
+  readonly verify: typeof verifyBundle | undefined
+  readonly standing: (suite: SignatureSuite) => Standing
 }
 
 /** The codes of a proof that may be true, but that this knowledge cannot confirm, with the input that they are about. */
@@ -66,7 +70,13 @@ export function longTermOf(
   const gateways = [...since].flatMap(([key, ms]) =>
     names.has(key) ? [[gatewayName(key), ms] as const] : [],
   )
-  return { checkpoint, checkToken, anchors, compromised: since, submitters: new Map(gateways) }
+  const known = { checkpoint, checkToken, anchors, compromised: since, submitters: new Map(gateways) }
+  return {
+    verify:
+      checkpoint &&
+      ((suite, bundle, options = {}) => verifyWithCheckpoint(suite, bundle, checkpoint, anchors, options)),
+    standing: (suite) => new Standing(suite, { ...known, now: Date.now() }),
+  }
 }
 
 /** A misspelled name must not pass for a key on which the proof does not rest. */

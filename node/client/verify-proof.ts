@@ -8,9 +8,7 @@ import { PAYLOAD_TYPES } from '../../src/ledger/payload-types.ts'
 import type { Bundle } from '../../src/light/bundle.ts'
 import { type ProvenComplete, verifyComplete } from '../../src/light/complete.ts'
 import type { CompleteFile } from '../../src/light/complete-file.ts'
-import { Standing } from '../../src/light/standing.ts'
 import { judge, type Proven, type Refusal, verifyBundle } from '../../src/light/verify.ts'
-import { verifyWithCheckpoint } from '../../src/light/verify-saved.ts'
 import { OperationError } from '../platform/operation-error.ts'
 import { type LongTerm, UNCONFIRMED } from './long-term.ts'
 
@@ -66,16 +64,14 @@ export async function verifyEntries(
   { suite: plain, keys, signal, renew, longTerm, complete, refuse }: Verifying,
 ): Promise<ProvenLeaf[]> {
   const suite = rememberingSuite(plain)
-  const standing = longTerm && new Standing(suite, { ...longTerm, now: Date.now() })
+  const standing = longTerm?.standing(suite)
   const verified: ProvenLeaf[] = []
   for (const bundle of bundles) {
     signal?.throwIfAborted()
     // The epoch leaf only supports the list, and validators sign it.
     const needsKey = keys && !(complete && decodeEnvelope(bundle.entry).payloadType === PAYLOAD_TYPES.epoch)
     const options = { now: Date.now(), ...(needsKey && { keys, requireKnownKey: true }) }
-    const first = await (longTerm?.checkpoint
-      ? verifyWithCheckpoint(suite, bundle, longTerm.checkpoint, longTerm.anchors, options)
-      : verifyBundle(suite, bundle, options))
+    const first = await (longTerm?.verify ?? verifyBundle)(suite, bundle, options)
     const renewed = !first.ok && first.unfit === 'policy' ? await renew?.(bundle) : undefined
     const second = renewed && (await verifyBundle(suite, renewed, options))
     // The later certificate is no part of the proof, so its faults say nothing about the proof.

@@ -152,6 +152,8 @@ export interface ProvenChange {
     | { readonly put: { readonly kind: Member['kind']; readonly name: string } }
     | { readonly remove: string }
   readonly effect: Effect
+  /** The protocol version that it activates. Such a change only repeats a record. */
+  readonly rules?: number
 }
 
 export interface VerifyOptions {
@@ -411,8 +413,12 @@ export function due(
 }
 
 /** The change as plain data, without keys. */
-export function provenChange({ id, effect, change: { sequence, what } }: FollowedChange): ProvenChange {
+export function provenChange({
+  id,
+  effect,
+  change: { sequence, what, rules },
+}: FollowedChange): ProvenChange {
   if ('remove' in what) return { sequence, id, what, effect }
   const { kind, name } = what.put
-  return { sequence, id, what: { put: { kind, name } }, effect }
+  return { sequence, id, what: { put: { kind, name } }, effect, ...(rules !== undefined && { rules }) }
 }

@@ -133,7 +133,12 @@ export function changeDeed(what: ProvenChange['what']): string {
 }
 
 /** Says in one line what a change does to the validators. */
-export function changeEffect({ what, effect }: Pick<ProvenChange, 'what' | 'effect'>): string {
+export function changeEffect({
+  what,
+  effect,
+  rules,
+}: Pick<ProvenChange, 'what' | 'effect' | 'rules'>): string {
+  if (rules !== undefined) return rulesDeed(rules)
   const name = 'put' in what ? what.put.name : what.remove
   switch (effect) {
     case 'validator-added':
@@ -152,7 +157,7 @@ export function changeEffect({ what, effect }: Pick<ProvenChange, 'what' | 'effe
 /** Says in one line what a change does to the validators and the quorum. */
 export function changeDeedBetween(before: Policy, step: FollowedChange): string {
   const [old, now] = [quorumText(before), quorumText(step.policy)]
-  const deed = changeEffect({ what: provenChange(step).what, effect: step.effect })
+  const deed = changeEffect(provenChange(step))
   return old === now ? deed : `${deed}; after this, ${now} make a certificate`
 }
 
