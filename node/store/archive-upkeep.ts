@@ -1,16 +1,23 @@
 /** Checks the bucket against the catalog, and deletes the objects that the catalog no longer has. */
+import { toHex } from '../../src/bytes.ts'
+import { OperationError } from '../platform/operation-error.ts'
 import type { Paced } from '../platform/paced.ts'
-import { listSegments, parseSegmentPath, segmentPath } from './archive/segment-name.ts'
+import type { AppliedChain } from './applied-chain.ts'
+import { leafHashesAt } from './archive/segment.ts'
+import { listSegments, parseSegmentPath, type SegmentName, segmentPath } from './archive/segment-name.ts'
+import { SegmentReader } from './archive/segment-reader.ts'
 import { unlessLost, upload, verifySegment } from './archive/transfer.ts'
 import type { Archive } from './archive.ts'
 import { obsoleteWrite, type SegmentRecord } from './archive-catalog.ts'
 
 export class Upkeep {
   readonly #archive: Archive
+  readonly #chain: Pick<AppliedChain, 'facts'>
   readonly #paced: Paced
 
-  constructor(archive: Archive, paced: Paced) {
+  constructor(archive: Archive, chain: Pick<AppliedChain, 'facts'>, paced: Paced) {
     this.#archive = archive
+    this.#chain = chain
     this.#paced = paced
   }
 
@@ -52,13 +59,33 @@ export class Upkeep {
     return true
   }
 
-  /** Deletes an obsolete object with all its versions. Throws OperationError `file` if the bucket refuses that. */
+  /**
+   * Deletes an obsolete object with all its versions. Throws OperationError `file` if the bucket refuses that, or if the
+   * object may be the only copy of its blocks.
+   */
   async remove(path: string): Promise<void> {
     const archive = this.#archive
     const name = parseSegmentPath(path)!
     const isInUse = (await archive.catalog.find(name.last))?.name.hash === name.hash
-    if (!isInUse) await (await archive.bucket()).purge(path)
+    if (!isInUse) {
+      await this.#refuseOtherBlocks(name)
+      await (await archive.bucket()).purge(path)
+    }
     await archive.commit({}, [obsoleteWrite(path, false)])
+  }
+
+  /** The only validator of a ledger forks it when it resumes from a backup. A block's hash covers all blocks before it. */
+  async #refuseOtherBlocks(name: SegmentName): Promise<void> {
+    const bucket = await this.#archive.bucket()
+    const reader = await unlessLost(SegmentReader.open(bucket, name))
+    if (!reader) return
+    const hash = toHex(leafHashesAt(reader.blockAt(name.last)).at(-1)!)
+    if (hash === (await this.#chain.facts(name.last))?.hash) return
+    throw new OperationError(
+      'file',
+      `${bucket.name}/${segmentPath(name)} has blocks that this node's ledger lacks, as after the restore of an old backup. ` +
+        'It may be their only copy. Move it out of the archive, or delete it.',
+    )
   }
 
   async #isIntact({ name }: SegmentRecord): Promise<boolean> {

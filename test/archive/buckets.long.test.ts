@@ -37,7 +37,7 @@ async function archiveIn(address: string): Promise<void> {
     })
     await archiver.repack([...archive.stale.keys()][0])
     const [path] = await archive.catalog.obsolete()
-    await new Upkeep(archive, async (work) => work()).remove(path)
+    await new Upkeep(archive, store.chain, async (work) => work()).remove(path)
     const bucket = await archive.bucket()
     const names = await listSegments(bucket)
     assert.deepEqual([names.length, names[0].tombstones], [archive.state.segments, 8])

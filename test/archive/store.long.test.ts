@@ -12,6 +12,7 @@ import { answerFrom } from '../../node/ledger/sync/answer.ts'
 import { systemClock } from '../../node/platform/clock.ts'
 import { createLogger } from '../../node/platform/logger.ts'
 import { createMeters } from '../../node/platform/metrics.ts'
+import { claimArchive } from '../../node/store/archive/owner.ts'
 import { SegmentCache } from '../../node/store/archive/segment-cache.ts'
 import { chainOf, listSegments, segmentPath } from '../../node/store/archive/segment-name.ts'
 import { SegmentReader } from '../../node/store/archive/segment-reader.ts'
@@ -424,6 +425,43 @@ describe('a store with an archive', function () {
     await until(() => keeper.status.problem !== undefined)
     assert.match(keeper.status.problem, /is the archive of ada\. Give each node its own prefix/)
     assert.deepEqual([await segments(), await local()], [before, heights()])
+  })
+
+  it('copies nothing into the archive of another node', async () => {
+    await archive()
+    const other = await openBucket(join(dir, 'second'))
+    await claimArchive(other, { genesis: chain.genesis.block.id, node: 'bea' })
+    await reopen('second')
+    let rounds = 0
+    const { archive: moved } = store
+    const progressed = moved.progressed.bind(moved)
+    moved.progressed = (failure) => {
+      rounds++
+      progressed(failure)
+    }
+    keep({ sources: () => [] })
+    await until(() => rounds >= 3)
+    assert.match(keeper.status.problem, /is the archive of bea/)
+    assert.deepEqual(await segments('second'), [])
+    await assertLikePeer()
+  })
+
+  it('keeps segments with blocks that its chain lacks, as after the restore of an old backup', async () => {
+    await archive()
+    const before = await segments()
+    await close()
+    const fork = await makeChain(30, (height) => (height % 2 ? 8 : 3))
+    store = await fillStore(await openKv('bucket', 'new'), fork)
+    keep({ segmentBytes: 10_000 })
+    await until(() => store.archive.state.next > before.at(-1).last)
+    keeper.checkNow()
+    const left = async () => (await segments()).filter(({ hash }) => before.some((old) => old.hash === hash))
+    await until(async () => keeper.status.undeletedSegments === (await left()).length)
+    assert.deepEqual(await left(), before)
+    assert.match(keeper.status.problem, /has blocks that this node's ledger lacks/)
+    for (const name of before) await rm(pathOf(name))
+    keeper.checkNow()
+    await until(() => keeper.status.undeletedSegments === 0)
   })
 
   it('adopts the segments of its lost store, and replaces those that differ', async () => {

@@ -67,7 +67,8 @@ export class ArchiveKeeper {
     this.#ports = ports
     this.#throttle = new Throttle(clock, SHARE, signal)
     const { paced } = this.#throttle
-    const [archiver, upkeep] = [new Archiver(store, { ...ports, paced }), new Upkeep(archive, paced)]
+    const archiver = new Archiver(store, { ...ports, paced })
+    const upkeep = new Upkeep(archive, store.chain, paced)
     this.#archiver = archiver
     this.#upkeep = upkeep
     const onRestored = () => void this.#restored++

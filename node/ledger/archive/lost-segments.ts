@@ -41,8 +41,10 @@ export class LostSegments {
 
   /** Returns whether a segment is no longer lost. */
   async step(): Promise<boolean> {
-    const { archive } = this.#ports
+    const { archive, archiver } = this.#ports
     const before = archive.lost.size
+    // After a change of the address, all segments are missing, also if it is that of another node's archive.
+    if (before > 0 && archive.state.former.length > 0) await archiver.claim()
     for (const [last, restoring] of this.#restoring) await this.#continue(last, restoring)
     const waiting = [...archive.lost].filter((last) => !this.#restoring.has(last))
     for (const last of waiting.slice(0, AT_ONCE - this.#restoring.size)) await this.#begin(last)
