@@ -22,10 +22,12 @@ export class Directory implements Driver {
   readonly isLocal = true
   /** Directories with entries that may not be on the disk yet. */
   readonly #changed = new Set<string>()
+  readonly #mode: number
   #cleaned: Promise<void> | undefined
 
-  constructor(name: string) {
+  constructor(name: string, isPrivate = false) {
     this.name = name
+    this.#mode = isPrivate ? 0o700 : 0o777
     this.prefix = `${slashed(resolve(name)).replace(/\/$/, '')}/`
   }
 
@@ -64,10 +66,16 @@ export class Directory implements Driver {
     await this.#cleaned
     const draft = join(this.prefix, DRAFTS, randomUUID())
     const final = join(this.prefix, path)
-    await mkdir(dirname(draft), { recursive: true })
-    await writeDurably(draft, bytes)
-    await mkdir(dirname(final), { recursive: true })
-    await rename(draft, final)
+    await mkdir(dirname(draft), { recursive: true, mode: this.#mode })
+    try {
+      await writeDurably(draft, bytes)
+      await mkdir(dirname(final), { recursive: true })
+      await rename(draft, final)
+    } catch (error) {
+      // Each retry would leave another one.
+      await rm(draft, { force: true }).catch(() => {})
+      throw error
+    }
     for (let directory = dirname(path); ; directory = dirname(directory)) {
       this.#changed.add(directory)
       if (directory === '.') break
@@ -77,6 +85,12 @@ export class Directory implements Driver {
   async remove(path: string): Promise<void> {
     await rm(join(this.prefix, path), { force: true })
     this.#changed.add(dirname(path))
+  }
+
+  /** A process that was killed may have left the content in a draft, which was too new to remove at the first write. */
+  async purge(path: string): Promise<void> {
+    await this.#removeOldDrafts()
+    await this.remove(path)
   }
 
   removeDirectory(directory: string): Promise<void> {

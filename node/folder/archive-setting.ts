@@ -1,6 +1,7 @@
 /** The setting `archive` of a node, as its store needs it. */
 import { resolve, sep } from 'node:path'
 import { OperationError } from '../platform/operation-error.ts'
+import { refuseCredentials } from '../store/archive/open-bucket.ts'
 import { type ArchiveSetting, SEGMENT_BYTES } from '../store/archiver.ts'
 import { ARCHIVE_KEEP_MIB, type NodeSettings } from './config-file.ts'
 import { FILES } from './layout.ts'
@@ -18,11 +19,8 @@ export function archiveSetting(
 
 function addressOf(dir: string, to: string): string {
   const refuse = (why: string) => new OperationError('usage', `archive.to in ${FILES.config} ${why}.`)
-  if (/^(s3|https?):\/\/[^/]/.test(to)) {
-    // Addresses are logged.
-    if (/^http.*[?@]/.test(to)) throw refuse('must not have credentials. Set AZURE_STORAGE_CONNECTION_STRING')
-    return to.replace(/\/+$/, '')
-  }
+  refuseCredentials(to, `archive.to in ${FILES.config}`)
+  if (/^(s3|https?):\/\/[^/]/.test(to)) return to.replace(/\/+$/, '')
   if (/^[a-z][a-z0-9+.-]+:/i.test(to)) {
     throw refuse('is neither a directory, nor s3://BUCKET/PREFIX, nor the URL of an Azure container')
   }

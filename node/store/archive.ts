@@ -3,9 +3,9 @@
  * before the segment's. Writing one marks the segment as stale, until the archiver has packed it again.
  */
 import type { BlobStore } from '../blob/blob-store.ts'
-import { openBlobStore } from '../blob/open.ts'
 import { ArchiveError, unreadable } from './archive/archive-error.ts'
 import { GuardedReads } from './archive/guarded-reads.ts'
+import { openBucket } from './archive/open-bucket.ts'
 import { SegmentCache } from './archive/segment-cache.ts'
 import { SegmentError } from './archive/segment-reader.ts'
 import {
@@ -97,7 +97,7 @@ export class Archive {
 
   /** Throws OperationError `usage` if the address is invalid, or its SDK is not installed. */
   async bucket(address = this.#state.address): Promise<BlobStore> {
-    const opened = this.#buckets.get(address) ?? (this.#options.openBucket ?? openBlobStore)(address)
+    const opened = this.#buckets.get(address) ?? (this.#options.openBucket ?? openBucket)(address)
     this.#buckets.set(address, opened)
     return (await opened).with({ signal: this.#closing.signal })
   }

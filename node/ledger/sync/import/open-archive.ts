@@ -1,6 +1,6 @@
 /** Finds the segments from which a node can start. */
-import { openBlobStore } from '../../../blob/open.ts'
 import { OperationError } from '../../../platform/operation-error.ts'
+import { openBucket } from '../../../store/archive/open-bucket.ts'
 import { chainOf, listSegments } from '../../../store/archive/segment-name.ts'
 import { SegmentReader } from '../../../store/archive/segment-reader.ts'
 import type { LedgerStore } from '../../../store/ledger-store.ts'
@@ -11,7 +11,7 @@ export async function openArchive(
   address: string,
   { genesis, tip }: Pick<LedgerStore, 'genesis' | 'tip'>,
 ): Promise<OpenArchive> {
-  const bucket = await openBlobStore(address)
+  const bucket = await openBucket(address)
   const all = await listSegments(bucket)
   const [first] = chainOf(all)
   if (!first)
