@@ -25,7 +25,7 @@ export function waitForEpoch(node: Target, endMs: number): (waitMs: number) => P
     }
     if (performance.now() > endMs + extraMs) {
       const message =
-        'The validators have not signed the index of the newest entries in time. "qat status" shows how far it reaches. Retry, or choose a period that ends earlier.'
+        'The validators have not signed the index of the newest entries in time. "qat status" shows how far it reaches. Retry, or choose a period that ends earlier. If it persists, check that the node\'s gateway key may record the ledger\'s own event types.'
       throw new OperationError('timed-out', message)
     }
     await pause(RETRY_MS, node.signal)

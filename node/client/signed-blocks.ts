@@ -57,5 +57,9 @@ export function signedEntry(leaf: Leaf, index: number, submitters: Submitters): 
   if (member) submitters.add(member)
   if (!WITH_EVENTS.includes(envelope.payloadType)) return { ...leaf, index }
   const { keyid } = envelope.signatures[0]!
-  return { ...leaf, index, submitter: submitters.nameOf(keyid) ?? `key ${keyid}` }
+  const submitter = submitters.nameOf(keyid)
+  if (submitter !== undefined) return { ...leaf, index, submitter }
+  // Validators record only entries of members. Under another name, a failed test would not count against a release.
+  const message = `The source withholds the membership change that admitted the signer of entry ${index}. Use another source.`
+  throw new ProofError('wrong-submitter', message, { index, keyid })
 }
