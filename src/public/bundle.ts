@@ -3,7 +3,8 @@ import * as bundles from '../light/bundle.ts'
 import { BYTES, checked, choice, having, NUMBER, STRING } from '../shape.ts'
 import { BUNDLE, HASHES, maybe, POLICY, PROOF, UPDATE_LIST } from './shapes.ts'
 
-export * from '../light/bundle.ts'
+export type { Bundle, BundleTexts, ChainedBundle, ReadBundle } from '../light/bundle.ts'
+export { BUNDLE_BYTES_MAX, BUNDLE_FILES, BUNDLE_PARTS } from '../light/bundle.ts'
 
 const PLACED = having({ index: NUMBER, leaf: BYTES, path: HASHES })
 

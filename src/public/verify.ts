@@ -3,7 +3,19 @@ import * as verify from '../light/verify.ts'
 import { BOOLEAN, checked, having, listOf, mismatchIn, NUMBER, OBJECT, optional, STRING } from '../shape.ts'
 import { BUNDLE, KEY, maybe, SUITE } from './shapes.ts'
 
-export * from '../light/verify.ts'
+export type {
+  Means,
+  Phase,
+  Proven,
+  ProvenChange,
+  ProvenSubmitter,
+  ProvenTimeStamp,
+  Recorded,
+  Refusal,
+  Verdict,
+  VerifyOptions,
+} from '../light/verify.ts'
+export { PHASES } from '../light/verify.ts'
 
 /** Verifies a bundle. It never throws: arguments of a wrong shape are a refusal with the code `bad-field`. */
 export const verifyBundle: typeof verify.verifyBundle = async (...given) => {

@@ -12,6 +12,7 @@ const SECRETS = [{ file: 'absent' }]
 const UNUSABLE: Readonly<Record<string, readonly JsonObject[]>> = {
   qkd: [{ mode: 'prefer', server: 'https://127.0.0.1:8580', ca: 'absent', cert: 'absent', key: 'absent' }],
   witness: [{ witnesses: [{ key: 'x', url: 'https://witness.example' }] }],
+  timestamps: [{ authorities: [{ url: 'https://tsa.example', roots: 'absent' }] }],
   alerts: [{ webhooks: [{ url: 'https://hook.example', secretFile: 'absent' }] }],
   login: [
     {

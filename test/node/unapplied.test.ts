@@ -76,6 +76,9 @@ describe('blocks that are checked and not applied', () => {
   })
 
   it('are refused above a change to rules that this release does not know', async () => {
+    const suites = { urgent: opensslSuite, past: opensslSuite }
+    // As in a release that knows only version 1.
+    unapplied = new Unapplied(store, new Pool(), suites, evidence, { soon() {} }, 1)
     const { membership } = store.state
     const { sequence, cosigners, adminQuorum, admins } = membership
     const change = {
@@ -98,7 +101,6 @@ describe('blocks that are checked and not applied', () => {
     const told = unapplied.check(store.tip.hash, [lie, afterLie].map(toRaftBlock), Number.POSITIVE_INFINITY)
     await assert.rejects(told, refused('bad-signature'), 'no admin has signed the change')
 
-    const suites = { urgent: opensslSuite, past: opensslSuite }
     const newer = new Unapplied(store, new Pool(), suites, evidence, { soon() {} }, 2)
     const both = [raising, next].map(toRaftBlock)
     assert.equal((await newer.check(store.tip.hash, both, Number.POSITIVE_INFINITY)).length, 2)

@@ -14,6 +14,7 @@ describe('the note of a node', () => {
       },
       network: { peers: () => [], releaseOf: () => undefined },
       pool: { size: 0 },
+      epochs: { isActive: false },
       gateway: opensslSuite.signer('ML-DSA-65', new Uint8Array(32)),
       outbox: { size: 2 },
       lifecycle: {
