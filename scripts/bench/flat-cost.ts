@@ -45,6 +45,7 @@ const BLOCK_ENTRIES = 64
 const BYTES_PER_ENTRY = 30_000
 const READY_MS = 180_000
 const SCRUBBED_BLOCKS = 48
+const IDLE = { samples: 10, sampleMs: 500, share: 0.25 }
 const MADE = 'made.json'
 
 interface Made {
@@ -109,14 +110,20 @@ async function prepare(events: number, { data, port, line, onClose }: FlatCostOp
   await cluster.stop()
 }
 
-/** A process that gets no processor on a busy machine is not idle, so this also looks at its state. */
+/**
+ * The scrubber and the index of counts go on in short bursts for hours, so this looks at the average. A process that gets no
+ * processor on a busy machine is not idle, so it also looks at its state.
+ */
 async function untilIdle(pid: number): Promise<void> {
-  for (let quiet = 0, cpuMs = 0; quiet < 10; ) {
-    await sleep(500)
-    const nowMs = (await cpuMsOf(pid)) ?? 0
-    const runs = /\) R /.test(await readFile(`/proc/${pid}/stat`, 'utf8').catch(() => ''))
-    quiet = nowMs - cpuMs < 50 && !runs ? quiet + 1 : 0
-    cpuMs = nowMs
+  for (;;) {
+    const beforeMs = (await cpuMsOf(pid)) ?? 0
+    let running = 0
+    for (let i = 0; i < IDLE.samples; i++) {
+      await sleep(IDLE.sampleMs)
+      if (/\) R /.test(await readFile(`/proc/${pid}/stat`, 'utf8').catch(() => ''))) running++
+    }
+    const share = (((await cpuMsOf(pid)) ?? 0) - beforeMs) / (IDLE.samples * IDLE.sampleMs)
+    if (share < IDLE.share && running < IDLE.samples / 2) return
   }
 }
 
