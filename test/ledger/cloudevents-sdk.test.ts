@@ -96,8 +96,8 @@ describe('events for the official SDK', () => {
     let taken = 0
     fc.assert(
       fc.property(uri, uri, (source, dataschema) => {
-        // RFC 3986 allows a scheme alone, and the SDK does not.
-        const isSchema = isUri(dataschema) && !/^[^:]+:$/.test(dataschema)
+        // RFC 3986 allows a URI with neither authority nor path, such as "a:#b", and the SDK does not.
+        const isSchema = isUri(dataschema) && !/^[^:]+:(?:[?#]|$)/.test(dataschema)
         const event = { ...EVENT, source, ...(isSchema && { dataschema }) }
         if (verdictOn(() => readEvent(event)) === undefined) return
         taken++
