@@ -46,6 +46,11 @@ describe('the Python package with a node', function () {
 
   it('logs, queries and proves', () => runPython([`${PYTHON_PACKAGE}tests/proofs/with_node.py`], path(), env))
 
+  it('accepts an address that ends in /rpc, as the command does', async () => {
+    const log = 'import qat_audit as qat; print(qat.log("sample", "store").index)'
+    assert.match(await runPython(['-c', log], path(), { ...env, QAT_RPC: `${env.QAT_RPC}/rpc` }), /^\d+\n$/)
+  })
+
   it('verifies what "qat prove" writes', async () => {
     const log = 'import qat_audit as qat; print(qat.log("sample", "shop").index)'
     const index = Number(await runPython(['-c', log], path(), env))

@@ -36,7 +36,7 @@ def call(
     headers = {"content-type": "application/json"}
     if token is not None:
         headers["authorization"] = f"Bearer {token}"
-    request = urllib.request.Request(f"{rpc.rstrip('/')}/rpc", body, headers)
+    request = urllib.request.Request(f"{rpc.rstrip('/').removesuffix('/rpc')}/rpc", body, headers)
     try:
         with _opener.open(request, timeout=timeout) as response:
             answer = json.loads(_read(response, timeout, limit))
