@@ -33,9 +33,9 @@ describe('the readers of a ledger with epochs', function () {
       ],
       rpc,
     )
-  const report = async (name: string, rpc?: string) => {
+  const report = async (name: string, rpc?: string, more: string[] = []) => {
     const { code, stderr, json } = await run(
-      ['report', '--framework', 'soc2', '--policy', path('policy'), '--out', path(name), '--json'],
+      ['report', '--framework', 'soc2', '--policy', path('policy'), '--out', path(name), '--json', ...more],
       rpc,
     )
     assert.equal(code, 0, stderr)
@@ -100,6 +100,15 @@ describe('the readers of a ledger with epochs', function () {
     assert.equal(code, 0, stdout)
     assert.match(stdout, /incident\.detected\*/)
     assert.doesNotMatch(stdout, /payroll/)
+  })
+
+  it('say where the proof of a gap ends if the period has not ended', async () => {
+    const { answers } = await report('open', undefined, [
+      '--to',
+      new Date(Date.now() + 3_600_000).toISOString(),
+    ])
+    const ends = answers.filter(({ proved }) => proved).map(({ provedUntil }) => Date.parse(provedUntil))
+    assert.ok(ends.length > 3 && ends.every((ms) => ms <= Date.now()), JSON.stringify(answers))
   })
 
   it('say why the gaps are not proved if the node serves no epochs', async () => {

@@ -24,6 +24,7 @@ import type { ControlMap } from '../controls/control-map.ts'
 import { CONTROL_MAPS, type Framework } from '../controls/control-maps.ts'
 import type { Report } from '../page/report-page.ts'
 import { prunedNote } from '../questions/coverage.ts'
+import { minuteOf } from '../questions/times.ts'
 
 interface Options extends GlobalOptions {
   readonly framework?: Framework
@@ -210,10 +211,11 @@ function explained(error: unknown, place: string): unknown {
 }
 
 function summaryOf({ state, controls, unclassified, period, gaps }: Report) {
+  const until = gaps.untilMs !== undefined && { provedUntil: formatInstant(gaps.untilMs) }
   const answers = controls.flatMap(({ number, answers }) =>
     answers.map(({ question, found, text, lacks }) => ({
       ...{ control: number, question, found, text },
-      ...(gaps.proved.has(lacks!) && { proved: true }),
+      ...(gaps.proved.has(lacks!) && { proved: true, ...until }),
     })),
   )
   const pruned = period.prunedToMs !== undefined && { prunedBefore: formatInstant(period.prunedToMs) }
@@ -226,11 +228,12 @@ function textOf(
   files: readonly string[],
   advice: string,
 ): string {
+  const proved = gaps.untilMs === undefined ? 'proved' : `proved until ${minuteOf(gaps.untilMs)} UTC`
   const rows = controls.flatMap(({ number, answers }) =>
     answers.map(({ question, found, short, lacks }) => [
       number,
       found,
-      gaps.proved.has(lacks!) ? `${short} (proved)` : short,
+      gaps.proved.has(lacks!) ? `${short} (${proved})` : short,
       question,
     ]),
   )
