@@ -26,7 +26,7 @@ export interface OwnEvent {
 
 /** The event of an entry, if a node recorded it itself. */
 export function ownEvent(view: EntryView): OwnEvent | undefined {
-  const [event] = gatewayEvents(view) ?? []
+  const [event] = gatewayEvents(view.submitter, () => fromBase64(String(view.entry.payload))) ?? []
   return event && event.authid === undefined
     ? { node: view.submitter!.slice(GATEWAY.length), event }
     : undefined
@@ -36,16 +36,24 @@ export function ownEvent(view: EntryView): OwnEvent | undefined {
  * Who logged each event of an entry: the submitter, or the holder of the token for whom a gateway signed. Undefined for
  * events of the node itself.
  */
-export function actorsOf(view: EntryView): (position: number) => string | undefined {
-  const events = gatewayEvents(view)
-  return (position) => (events ? (events[position]?.authid as string | undefined) : view.submitter)
+export function actorsOf({ submitter, entry }: EntryView): (position: number) => string | undefined {
+  return actorsIn(submitter, () => fromBase64(String(entry.payload)))
+}
+
+/** Like `actorsOf`. Only the payload of a gateway is read. */
+export function actorsIn(
+  submitter: string | undefined,
+  payload: () => Uint8Array,
+): (position: number) => string | undefined {
+  const events = gatewayEvents(submitter, payload)
+  return (position) => (events ? (events[position]?.authid as string | undefined) : submitter)
 }
 
 /** The events that a gateway has signed. It names the holder of the token in `authid`. */
-function gatewayEvents(view: EntryView): JsonObject[] | undefined {
-  if (!view.submitter?.startsWith(GATEWAY)) return undefined
+function gatewayEvents(submitter: string | undefined, payload: () => Uint8Array): JsonObject[] | undefined {
+  if (!submitter?.startsWith(GATEWAY)) return undefined
   try {
-    return eventsIn(view)
+    return decodeEvents(payload())
   } catch (error) {
     if (isSendersFault(error)) return undefined
     throw error

@@ -22,6 +22,7 @@ import type { Meters } from '../platform/metrics.ts'
 import { checkedKv } from '../store/checked-kv.ts'
 import type { Kv } from '../store/kv.ts'
 import { openLevel } from '../store/level.ts'
+import type { AppliedListener } from './decoded-entries.ts'
 import type { EpochPort } from './epochs.ts'
 import type { Outbox } from './outbox.ts'
 import type { Intake, LedgerService, Pruner, Reader } from './service.ts'
@@ -72,6 +73,8 @@ export interface Kernel {
   witnessBy(witnesses: OutsideWitnesses): void
   /** Sets who is told about the steps of entries on this node. Call it before the node is open. */
   watchSteps(listener: StepListener): void
+  /** Adds a listener for applied blocks, and returns a function that removes it. It works once the node is open. */
+  onApplied(listener: AppliedListener): () => void
   /** Adds a listener that deletes what a feature has derived from pruned entries. */
   onPruned(listener: PruneListener): void
   /** The leaves whose content no caller may learn without a record of the read. A feature provides them by `sensitiveBy`. */
@@ -105,7 +108,7 @@ export type SealRaw = (event: JsonObject, raw: string, dataSubject: string) => P
 
 export type KernelBase = Pick<Kernel, 'name' | 'ledger' | 'dir' | 'clock' | 'logger' | 'meters' | 'outbox'>
 
-type OpenNode = LedgerService & Pick<Kernel, 'epochs'>
+type OpenNode = LedgerService & Pick<Kernel, 'epochs' | 'onApplied'>
 
 /** The kernel that features get while the node opens. `bind` connects it to the node. */
 export class OpeningKernel implements Kernel {
@@ -176,6 +179,10 @@ export class OpeningKernel implements Kernel {
       },
       compact: (from, to) => service.compact(from, to),
     }
+  }
+
+  onApplied(listener: AppliedListener): () => void {
+    return this.#opened.onApplied(listener)
   }
 
   onPruned(listener: PruneListener): void {

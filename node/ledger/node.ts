@@ -14,6 +14,7 @@ import { TILE_WIDTH, type TileId } from '../../src/merkle/tiles.ts'
 import type { EntryQuery, QueryPage, ValuePage, ValueQuery } from '../api/queries.ts'
 import type { BlockView, BundleFiles, CheckpointView, EntryView, Submission } from '../api/results.ts'
 import type { Stage } from '../api/stages.ts'
+import { type AppliedListener, decodedBlock } from '../kernel/decoded-entries.ts'
 import { Feed } from '../kernel/feed.ts'
 import type { Outbox } from '../kernel/outbox.ts'
 import {
@@ -104,6 +105,7 @@ export class LedgerNode implements LedgerService {
   readonly #submissions: Submissions
   readonly #view: View
   readonly #feed: Feed
+  readonly #appliedListeners = new Set<AppliedListener>()
   #reader!: LedgerReader
   #evidence!: EvidenceCollector
   /** Those of the present replica. Evidence may be found before the first one is open. */
@@ -257,6 +259,9 @@ export class LedgerNode implements LedgerService {
         this.#submissions.ordered(id, { index: firstIndex + i, height })
       this.#feed.applied(height, entries)
       this.epochs.applied({ block, entries })
+      if (this.#appliedListeners.size === 0) continue
+      const decoded = decodedBlock(block, entries, this.#ports.store.members.at(firstIndex + 1))
+      for (const listener of this.#appliedListeners) listener(decoded)
     }
     this.#feed.moved()
     this.epochs.moved()
@@ -433,6 +438,11 @@ export class LedgerNode implements LedgerService {
 
   follow(options: FollowOptions): ReturnType<Feed['follow']> {
     return this.#feed.follow(options)
+  }
+
+  onApplied(listener: AppliedListener): () => void {
+    this.#appliedListeners.add(listener)
+    return () => void this.#appliedListeners.delete(listener)
   }
 
   /** Asks the same feature of another member. Rejects with NetworkError. */

@@ -2,6 +2,7 @@
  * The members at one height, with indexes for checking entries and blocks. Immutable: a change creates a new
  * membership.
  */
+
 import { toHex } from '../bytes.ts'
 import { keyId } from '../crypto/keys.ts'
 import type { PublicKey } from '../crypto/suite.ts'
@@ -19,6 +20,7 @@ import {
 } from '../notes/policy.ts'
 import type { Admin, Learner, Member, NodeMember, Submitter, Validator } from './member.ts'
 import { validatorsGroup } from './names.ts'
+import { PAYLOAD_TYPES } from './payload-types.ts'
 
 export interface Quorums {
   /** Number of cosignatures that a certificate needs. */
@@ -253,4 +255,10 @@ function keysOf(member: Member): PublicKey[] {
 
 function bad(message: string): FormatError {
   return new FormatError('bad-genesis', message)
+}
+
+/** The member whose key has signed an entry: an admin for a decision, and otherwise a submitter. */
+export function signerName(members: Membership, payloadType: string, keyid: string): string | undefined {
+  const byKeyId = payloadType === PAYLOAD_TYPES.decision ? members.adminByKeyId : members.submitterByKeyId
+  return byKeyId.get(keyid)?.name
 }

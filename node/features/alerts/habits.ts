@@ -2,9 +2,8 @@
  * The habits of the sources in the ledger, and what departs from them: a pure function of its entries, with bounded
  * memory.
  */
-import { claimsOf } from '../../api/entry-filter.ts'
-import { actorsOf } from '../../api/own-event.ts'
-import type { EntryView } from '../../api/results.ts'
+import { actorsIn } from '../../api/own-event.ts'
+import type { DecodedEntry } from '../../kernel/decoded-entries.ts'
 import type { Reading } from './judge.ts'
 import type { RuleName } from './rules.ts'
 import { type Rate, type SavedHabit, SourceHabit } from './source-habit.ts'
@@ -59,17 +58,16 @@ export class Habits {
   }
 
   /** Adds the next entry of the log. Events of the nodes themselves do not count. */
-  add(view: EntryView): void {
-    if (view.recorded === undefined) return
-    this.#spools.add(view)
-    const atMs = Date.parse(view.recorded)
-    for (const { source, actor, events } of countsIn(view)) {
+  add(entry: DecodedEntry): void {
+    this.#spools.add(entry)
+    const { id, recordedMs: atMs } = entry
+    for (const { source, actor, events } of countsIn(entry)) {
       const habit = this.#sources.get(source) ?? SourceHabit.startingAt(atMs)
-      const { unusualHourWeeks, unusualActorDays } = habit.add(actor, events, atMs, view.id)
+      const { unusualHourWeeks, unusualActorDays } = habit.add(actor, events, atMs, id)
       this.#sources.delete(source)
       this.#sources.set(source, habit)
-      if (unusualHourWeeks > 0) this.#surprise(unusualHour(source, unusualHourWeeks, atMs, view.id), atMs)
-      if (unusualActorDays > 0) this.#surprise(unusualActor(source, unusualActorDays, actor, view.id), atMs)
+      if (unusualHourWeeks > 0) this.#surprise(unusualHour(source, unusualHourWeeks, atMs, id), atMs)
+      if (unusualActorDays > 0) this.#surprise(unusualActor(source, unusualActorDays, actor, id), atMs)
     }
     if (this.#sources.size > SOURCES_MAX) this.#forget(atMs)
   }
@@ -101,16 +99,25 @@ export class Habits {
   }
 }
 
+interface Count {
+  readonly source: string
+  readonly actor: string
+  events: number
+}
+
 /** The events of an entry by source and actor. A gateway signs events of several token holders together. */
-function countsIn(view: EntryView): Iterable<{ source: string; actor: string; events: number }> {
-  const counts = new Map<string, { source: string; actor: string; events: number }>()
-  const actorOf = actorsOf(view)
-  for (const [position, { source }] of claimsOf(view.entry).entries()) {
+function countsIn({ submitter, payload, claims }: DecodedEntry): Iterable<Count> {
+  const counts = new Map<string, Count>()
+  const actorOf = actorsIn(submitter, payload)
+  let count: Count | undefined
+  for (const [position, { source }] of claims.entries()) {
     const actor = actorOf(position)
     if (actor === undefined) continue
-    const key = JSON.stringify([source, actor])
-    const count = counts.get(key) ?? { source, actor, events: 0 }
-    counts.set(key, count)
+    if (count?.source !== source || count.actor !== actor) {
+      const key = JSON.stringify([source, actor])
+      count = counts.get(key) ?? { source, actor, events: 0 }
+      counts.set(key, count)
+    }
     count.events++
   }
   return counts.values()

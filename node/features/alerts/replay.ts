@@ -1,5 +1,6 @@
 /** Says which alerts there would have been in the past: the rules judge the entries as they came. */
 import type { EntryView } from '../../api/results.ts'
+import { decodeView } from '../../kernel/decoded-entries.ts'
 import { Alerts } from './alerts.ts'
 import { Habits } from './habits.ts'
 import { type Doubts, judge, type OpenAlert, type Reading, type Topic, topicKey } from './judge.ts'
@@ -59,7 +60,7 @@ export async function replay(
   for await (const entry of entries) {
     judgeUntil(Math.min(toMs, Date.parse(entry.recorded ?? '') - 1))
     alerts.add(entry)
-    habits.add(entry)
+    if (entry.recorded !== undefined) habits.add(decodeView(entry))
   }
   judgeUntil(toMs)
   return [...ended, ...open.values()].sort((a, b) => a.sinceMs - b.sinceMs)

@@ -3,13 +3,12 @@
  * a pure function of the entries, with bounded memory.
  */
 
-import { fromBase64 } from '../../../src/bytes.ts'
 import { isSendersFault } from '../../../src/errors.ts'
 import type { JsonObject } from '../../../src/json.ts'
 import { decodeEvents } from '../../../src/ledger/entry-events.ts'
 import { spoolOf } from '../../../src/ledger/spool-chain.ts'
-import { actorsOf } from '../../api/own-event.ts'
-import type { EntryView } from '../../api/results.ts'
+import { actorsIn } from '../../api/own-event.ts'
+import type { DecodedEntry } from '../../kernel/decoded-entries.ts'
 import type { Reading } from './judge.ts'
 
 /** Past this number, the spool that was silent for longest is forgotten. A new runner often has a new spool. */
@@ -48,11 +47,10 @@ export class SpoolGaps {
     return { last: [...this.#last], gaps: this.#gaps }
   }
 
-  add(view: EntryView): void {
-    const atMs = Date.parse(view.recorded ?? '')
-    const events = numberedEvents(view)
+  add({ id, recordedMs: atMs, submitter, payload }: DecodedEntry): void {
+    const events = numberedEvents(payload)
     if (events.length === 0) return
-    const actorAt = actorsOf(view)
+    const actorAt = actorsIn(submitter, payload)
     for (const [i, event] of events.entries()) {
       const place = spoolOf(event)
       const actor = actorAt(i)
@@ -67,7 +65,7 @@ export class SpoolGaps {
       if (number <= last) this.#fill(spool, number)
       else if (number > last + 1) {
         const gap = { spool, from: last + 1, to: number - 1, sinceMs: atMs, source: String(event.source) }
-        this.#gaps = [...this.#gaps, { ...gap, entry: view.id }]
+        this.#gaps = [...this.#gaps, { ...gap, entry: id }]
         if (this.#gaps.length > GAPS_MAX) {
           const surplus = surplusIn(this.#gaps, (each) => each.spool)
           this.#gaps = this.#gaps.filter((each) => each !== surplus)
@@ -105,12 +103,12 @@ function surplusIn<T>(items: readonly T[], spoolOf: (item: T) => string): T {
   return [...byActor.values()].reduce((most, own) => (own.length > most.length ? own : most))[0]!
 }
 
-const NUMBERED = '"spoolnumber"'
+const NUMBERED = Buffer.from('"spoolnumber"')
 
 /** The events of an entry if one has a number. Most entries need not be parsed for that. */
-function numberedEvents({ entry }: EntryView): readonly JsonObject[] {
+function numberedEvents(read: DecodedEntry['payload']): readonly JsonObject[] {
   try {
-    const payload = fromBase64(String(entry.payload))
+    const payload = read()
     if (!Buffer.from(payload.buffer, payload.byteOffset, payload.length).includes(NUMBERED)) return []
     return decodeEvents(payload)
   } catch (error) {

@@ -7,10 +7,9 @@
 import { randomUUID } from 'node:crypto'
 import { errorMessage } from '../../../src/errors.ts'
 import { formatInstant, type JsonObject } from '../../../src/json.ts'
-import type { EntryQuery } from '../../api/queries.ts'
 import type { EntryView } from '../../api/results.ts'
 import type { Kernel } from '../../kernel/kernel.ts'
-import { Projection, queryAll } from '../../kernel/projection.ts'
+import { Projection } from '../../kernel/projection.ts'
 import { ServiceError } from '../../kernel/service.ts'
 import { nextTurn, sleep } from '../../platform/clock.ts'
 import { singleFlight } from '../../platform/single-flight.ts'
@@ -23,27 +22,19 @@ import {
   rulesEvent,
 } from './alert-event.ts'
 import { type Alert, Alerts, FACT_TYPES } from './alerts.ts'
-import { readHabits, writeHabits } from './habit-file.ts'
-import { HABIT_RULES, Habits } from './habits.ts'
+import { HabitLearner, PAGE } from './habit-learner.ts'
+import { HABIT_RULES } from './habits.ts'
 import { type Doubts, judge } from './judge.ts'
 import { OwnReadings } from './own-readings.ts'
 import { clusterReadings, Lasting, leaderlessReading } from './readings.ts'
 import { BUILT_IN, type Rules } from './rules.ts'
-import { WEEKS } from './source-habit.ts'
 import { type Begun, turnOf, Unrecorded, type UnrecordedAlert } from './unrecorded.ts'
 
 const ROUND_MS = 3_000
 const SAVE_MS = 600_000
-const WEEK_MS = 604_800_000
 /** An acknowledgement is in the ledger within this time, unless the ledger stands still. */
 const RECORDED_MS = 10_000
 const POLL_MS = 200
-/** Few, because a page blocks the event loop, and an entry may have hundreds of events. */
-const PAGE = 16
-/** A new leader has to order, too. So it reads the leaves from before its term at leisure, except for the last ones. */
-const RECENT_LEAVES = 10_000
-/** It then rests for nine times as long as a page has taken. */
-const REST_FACTOR = 9
 
 export class AlertWatch {
   readonly alerts: Alerts
@@ -54,18 +45,17 @@ export class AlertWatch {
   #doubts: Doubts = new Map()
   /** One for alerts, and one for each type of fact. The log has an index of these entries. */
   readonly #projections: readonly Projection[]
-  /** Undefined until this node leads for the first time. `next` is the first leaf that they do not contain. */
-  #learnt: { next: number; readonly habits: Habits } | undefined
+  readonly #learner: HabitLearner
   /** The size of the log in the last round. */
   #sizeBefore = Number.POSITIVE_INFINITY
   /** Why the last round failed. It is logged once. */
   #problem: string | undefined
   #isJudging = false
-  #isLearning = false
 
   constructor(kernel: Kernel) {
     this.#kernel = kernel
     this.#own = new OwnReadings(kernel, this.#lasting)
+    this.#learner = new HabitLearner(kernel)
     this.alerts = new Alerts(kernel.ledger)
     const filters = [{ source: alertSource(kernel.ledger) }, ...FACT_TYPES.map((type) => ({ type }))]
     const paging = { limit: PAGE, afterPage: () => nextTurn(kernel.clock) }
@@ -84,16 +74,8 @@ export class AlertWatch {
     signal.addEventListener('abort', () => stops.map((stop) => stop()), { once: true })
   }
 
-  /** What is lost by a crash is read from the ledger again. */
-  async save(): Promise<void> {
-    if (!this.#learnt) return
-    const { dir, logger } = this.#kernel
-    const { next, habits } = this.#learnt
-    try {
-      await writeHabits(dir, { next, habits: habits.save() })
-    } catch (error) {
-      logger.warn({ error: errorMessage(error) }, 'the baselines of sources could not be saved')
-    }
+  save(): Promise<void> {
+    return this.#learner.save()
   }
 
   async acknowledge(id: string, by: string, comment: string | undefined): Promise<Alert> {
@@ -143,55 +125,6 @@ export class AlertWatch {
     for (const projection of this.#projections) await projection.update()
   })
 
-  /** Adds the entries since the last call to the habits, unless that is under way. */
-  async #learn(signal: AbortSignal): Promise<void> {
-    if (this.#isLearning) return
-    this.#isLearning = true
-    try {
-      await this.#readHabits(signal)
-    } catch (error) {
-      if (!signal.aborted)
-        this.#kernel.logger.warn({ error: errorMessage(error) }, 'the baselines of sources are not available')
-    } finally {
-      this.#isLearning = false
-    }
-  }
-
-  async #readHabits(signal: AbortSignal): Promise<void> {
-    const { clock, dir, logger } = this.#kernel
-    if (!this.#learnt) {
-      const saved = await readHabits(dir, logger)
-      const next = saved?.next ?? (await this.#firstLeafSince(clock.now() - WEEKS * WEEK_MS))
-      this.#learnt = { next, habits: new Habits(saved?.habits) }
-    }
-    const { size } = this.#kernel.reader.view().status
-    if (this.#learnt.next >= size) return
-    for await (const entry of this.#find({ after: this.#learnt.next - 1 }, size - RECENT_LEAVES)) {
-      if (signal.aborted) return
-      this.#learnt.habits.add(entry)
-      this.#learnt.next = entry.index! + 1
-    }
-    this.#learnt.next = Math.max(size, this.#learnt.next)
-  }
-
-  async #firstLeafSince(from: number): Promise<number> {
-    for await (const { index } of this.#find({ from })) return index!
-    return this.#kernel.reader.view().status.size
-  }
-
-  /** @param slowBefore pages before this leaf are read at leisure */
-  #find(wanted: Partial<EntryQuery>, slowBefore = 0): AsyncGenerator<EntryView> {
-    const { clock, reader } = this.#kernel
-    let startMs = clock.elapsed()
-    const afterPage = async (next: number | undefined): Promise<void> => {
-      if (next !== undefined && next < slowBefore)
-        await sleep(clock, REST_FACTOR * (clock.elapsed() - startMs))
-      else await nextTurn(clock)
-      startMs = clock.elapsed()
-    }
-    return queryAll(reader, { ...wanted, order: 'asc' }, { limit: PAGE, afterPage })
-  }
-
   /** Rejects with ServiceError unavailable if the ledger does not record it in time. */
   async #until(condition: () => boolean): Promise<void> {
     const { clock } = this.#kernel
@@ -234,8 +167,8 @@ export class AlertWatch {
     const isLeader = status.role === 'leader'
     const isMember = (node: string) => cluster.nodes.some((member) => member.name === node)
     const turn = turnOf(name, cluster)
-    const habits =
-      isLeader && this.#learnt && this.#learnt.next >= this.#sizeBefore ? this.#learnt.habits : undefined
+    const habits = isLeader ? this.#learner.covering(this.#sizeBefore) : undefined
+    if (!isLeader) this.#learner.pause()
     const isOurs = ({ rule, node }: Alert) => {
       // Without habits there are no readings, which would look as if all was well.
       if (HABIT_RULES.includes(rule)) return habits !== undefined
@@ -245,7 +178,7 @@ export class AlertWatch {
     this.#lasting.startRound()
     const readings = await this.#own.read()
     if (isLeader) {
-      void this.#learn(signal)
+      void this.#learner.learn(signal)
       readings.push(
         ...clusterReadings(cluster, this.#lasting, clock.elapsed()),
         ...this.alerts.facts,

@@ -4,6 +4,7 @@ import type { EntryView } from '../../../node/api/results.ts'
 import { Habits } from '../../../node/features/alerts/habits.ts'
 import { replay } from '../../../node/features/alerts/replay.ts'
 import { DEFAULT_RULES } from '../../../node/features/alerts/rules.ts'
+import { decodeView } from '../../../node/kernel/decoded-entries.ts'
 import { viewOf } from './views.ts'
 
 const HOUR_MS = 3_600_000
@@ -103,7 +104,7 @@ describe('habits of sources', () => {
 
   it('forget a source that has stopped for good', () => {
     const habits = new Habits()
-    for (const entry of entriesOf(usual)) habits.add(entry)
+    for (const entry of entriesOf(usual)) habits.add(decodeView(entry))
     const last = usual.at(-1)!.atMs
     const rulesAfter = (ms: number) => habits.readings(last + ms).map(({ rule }) => rule)
     assert.deepEqual(rulesAfter(55 * DAY_MS), ['source-silent'])
@@ -112,10 +113,10 @@ describe('habits of sources', () => {
 
   it('outlast any number of new sources', () => {
     const habits = new Habits()
-    for (const entry of entriesOf(usual)) habits.add(entry)
+    for (const entry of entriesOf(usual)) habits.add(decodeView(entry))
     const last = usual.at(-1)!.atMs
     const flood = Array.from({ length: 500 }, (_, i) => ({ atMs: last + i, submitter: 'mallory' }))
-    for (const entry of entriesOf(flood, (i) => `https://ci.example/${i}`)) habits.add(entry)
+    for (const entry of entriesOf(flood, (i) => `https://ci.example/${i}`)) habits.add(decodeView(entry))
     assert.deepEqual(
       habits.readings(last + 5 * DAY_MS).map(({ rule, subject }) => [rule, subject]),
       [['source-silent', SOURCE]],
@@ -126,10 +127,10 @@ describe('habits of sources', () => {
   it('are the same after they were saved and read', () => {
     const entries = entriesOf(usual)
     const [whole, first] = [new Habits(), new Habits()]
-    for (const entry of entries) whole.add(entry)
-    for (const entry of entries.slice(0, 1_000)) first.add(entry)
+    for (const entry of entries) whole.add(decodeView(entry))
+    for (const entry of entries.slice(0, 1_000)) first.add(decodeView(entry))
     const second = new Habits(JSON.parse(JSON.stringify(first.save())))
-    for (const entry of entries.slice(1_000)) second.add(entry)
+    for (const entry of entries.slice(1_000)) second.add(decodeView(entry))
     const later = START_MS + (WEEKS * 7 + 5) * DAY_MS
     assert.ok(whole.readings(later).length > 0)
     assert.deepEqual(second.readings(later), whole.readings(later))

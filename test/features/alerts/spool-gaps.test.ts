@@ -3,6 +3,7 @@ import assert from 'node:assert/strict'
 import { replay } from '../../../node/features/alerts/replay.ts'
 import { DEFAULT_RULES } from '../../../node/features/alerts/rules.ts'
 import { SpoolGaps } from '../../../node/features/alerts/spool-gaps.ts'
+import { decodeView } from '../../../node/kernel/decoded-entries.ts'
 import type { JsonObject } from '../../../src/json.ts'
 import { chainEvents, type Link } from '../../../src/ledger/spool-chain.ts'
 import { viewOf } from './views.ts'
@@ -33,7 +34,7 @@ describe('gaps in spools', () => {
   /** The ledger gets the events with these numbers, in this order, a second apart. */
   const found = (numbers: readonly number[], submitter = 'ci', gaps = new SpoolGaps()) => {
     for (const [i, number] of numbers.entries())
-      gaps.add(viewOf(events[number - 1]!, i, submitter, START_MS + 1_000 * i))
+      gaps.add(decodeView(viewOf(events[number - 1]!, i, submitter, START_MS + 1_000 * i)))
     return gaps
   }
   const texts = (gaps: SpoolGaps) =>
@@ -59,9 +60,9 @@ describe('gaps in spools', () => {
   it('are not forgotten because another submitter makes many', () => {
     const gaps = found([1, 2, 4])
     const many = chained(260)
-    for (let i = 0; i < many.length; i += 2) gaps.add(viewOf(many[i]!, i, 'mallory', START_MS))
+    for (let i = 0; i < many.length; i += 2) gaps.add(decodeView(viewOf(many[i]!, i, 'mallory', START_MS)))
     assert.equal(texts(gaps).length, 100)
-    for (let i = 1; i < many.length; i += 2) gaps.add(viewOf(many[i]!, i, 'mallory', START_MS))
+    for (let i = 1; i < many.length; i += 2) gaps.add(decodeView(viewOf(many[i]!, i, 'mallory', START_MS)))
     assert.deepEqual(texts(gaps), ['event 3'])
   })
 
