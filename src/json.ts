@@ -31,6 +31,11 @@ export function parseNoting(input: Uint8Array | string, bytesMax: number): Noted
     throw new FormatError('too-large', `The JSON text exceeds ${bytesMax} bytes.`, { length: input.length })
   }
   const text = typeof input === 'string' ? input : fromUtf8(input)
+  return parseOrdinary(text) ?? parseThoroughly(text)
+}
+
+/** Like `parseNoting`, for any text. It alone decides why a text is rejected. */
+export function parseThoroughly(text: string): Noted {
   const noted = scan(text)
   try {
     const value = JSON.parse(text) as Json
@@ -38,6 +43,59 @@ export function parseNoting(input: Uint8Array | string, bytesMax: number): Noted
   } catch (cause) {
     throw new FormatError('json-syntax', 'The text is not valid JSON.', {}, { cause })
   }
+}
+
+const ESCAPED_SURROGATE = /\\u[dD][89a-fA-F]/
+
+/**
+ * Parses a valid text without escaped names and escaped surrogates, and returns undefined for any other. It allocates nothing
+ * but the value: an object with a duplicate name has fewer members than its text has colons.
+ */
+export function parseOrdinary(text: string): Noted | undefined {
+  let backslash = text.indexOf('\\')
+  if (!text.isWellFormed() || (backslash >= 0 && ESCAPED_SURROGATE.test(text))) return undefined
+  let respelled: string | undefined
+  let isEscaped = false
+  let depth = 0
+  let colons = 0
+  for (let i = 0; i < text.length; i++) {
+    const code = text.charCodeAt(i)
+    if (code === 0x22) {
+      i = closingQuote(text, i)
+      if (i < 0) return undefined
+      isEscaped = backslash >= 0 && backslash < i
+      if (isEscaped) backslash = text.indexOf('\\', i)
+    } else if (code === 0x3a) {
+      if (isEscaped) return undefined
+      colons++
+    } else if (code === 0x7b || code === 0x5b) {
+      if (++depth > JSON_DEPTH_MAX) return undefined
+    } else if (code === 0x7d || code === 0x5d) {
+      if (--depth < 0) return undefined
+    } else if (code === 0x2d || (code >= 0x30 && code <= 0x39)) {
+      const spelled = text.slice(i, numberEnd(text, i) + 1)
+      const value = Number(spelled)
+      if (!Number.isFinite(value)) return undefined
+      if (String(value) !== spelled) respelled ??= spelled
+      i += spelled.length - 1
+    }
+  }
+  let value: Json
+  try {
+    value = JSON.parse(text) as Json
+  } catch {
+    return undefined
+  }
+  return countMembers(value) === colons ? { text, value, respelled, hasEscapedName: false } : undefined
+}
+
+/** The members of all objects in a value. */
+function countMembers(value: Json): number {
+  if (typeof value !== 'object' || value === null) return 0
+  const items = Array.isArray(value) ? value : Object.values(value)
+  let members = items === value ? 0 : items.length
+  for (const item of items) if (typeof item === 'object') members += countMembers(item)
+  return members
 }
 
 /**
@@ -157,9 +215,16 @@ function scan(text: string): Pick<Noted, 'respelled' | 'hasEscapedName'> {
 }
 
 function stringEnd(text: string, start: number): number {
+  const end = closingQuote(text, start)
+  if (end < 0) throw new FormatError('json-syntax', 'A JSON string does not end.')
+  return end
+}
+
+/** Negative if the string that opens at `start` does not end. */
+function closingQuote(text: string, start: number): number {
   for (let at = start + 1; ; at++) {
     at = text.indexOf('"', at)
-    if (at < 0) throw new FormatError('json-syntax', 'A JSON string does not end.')
+    if (at < 0) return at
     let slashes = 0
     while (text.charCodeAt(at - 1 - slashes) === 0x5c) slashes++
     if (slashes % 2 === 0) return at
@@ -259,6 +324,11 @@ export function text(value: Json | undefined, what: string, bytesMax: number): s
   }
   if (UNPRINTABLE.test(value)) throw new FormatError('bad-field', `${what} holds a control character.`)
   return value
+}
+
+/** Whether `text` accepts the string. It spares a frequent caller the name for the error message. */
+export function isText(value: string, bytesMax: number): boolean {
+  return value.length > 0 && !exceedsUtf8(value, bytesMax) && !UNPRINTABLE.test(value)
 }
 
 export function texts(
