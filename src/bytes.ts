@@ -7,13 +7,25 @@ import { FormatError } from './errors.ts'
 
 export { fromBase64, fromBase64Url, toBase64, toBase64Url } from './base64.ts'
 
-export const toHex: (bytes: Uint8Array) => string = bytesToHex
-
 const encoder = new TextEncoder()
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 
 /** V8 keeps arrays up to this length in its own heap, where they cost a tenth of what TextEncoder makes. */
 const SHORT_BYTES_MAX = 64
+
+const HEX_DIGITS = '0123456789abcdef'
+
+/** Encodes in lower-case hex. */
+export function toHex(bytes: Uint8Array): string {
+  if (!(bytes instanceof Uint8Array) || bytes.length > SHORT_BYTES_MAX) return bytesToHex(bytes)
+  // Hashes are the keys of maps. noble would append pair by pair, which leaves a chain of thirty strings for each.
+  const codes = new Array<number>(2 * bytes.length)
+  for (let i = 0; i < bytes.length; i++) {
+    codes[2 * i] = HEX_DIGITS.charCodeAt(bytes[i]! >> 4)
+    codes[2 * i + 1] = HEX_DIGITS.charCodeAt(bytes[i]! & 15)
+  }
+  return String.fromCharCode(...codes)
+}
 
 export function utf8(text: string): Uint8Array {
   if (text.length > SHORT_BYTES_MAX) return encoder.encode(text)

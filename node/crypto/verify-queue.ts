@@ -18,7 +18,11 @@ const PER_TURN_MAX = 32
 /** At least one verification in this many is for catching up, so that it ends under load, too. */
 const PAST_SHARE = 4
 
-type Job = () => Promise<void>
+interface Job {
+  readonly verify: () => Promise<boolean>
+  readonly resolve: (isValid: boolean) => void
+  readonly reject: (error: unknown) => void
+}
 
 export interface VerifyLanes {
   /** For signatures that ordering waits for. */
@@ -51,15 +55,21 @@ export function verifyQueue(suite: SignatureSuite): VerifyLanes {
           next()
         })
       }
-      void job().finally(() => {
-        inFlight--
-        next()
-      })
+      void run(job)
     }
+  }
+  const run = async ({ verify, resolve, reject }: Job) => {
+    try {
+      resolve(await verify())
+    } catch (error) {
+      reject(error)
+    }
+    inFlight--
+    next()
   }
   const enqueue = (queue: Job[], verify: () => Promise<boolean>) =>
     new Promise<boolean>((resolve, reject) => {
-      queue.push(() => verify().then(resolve, reject))
+      queue.push({ verify, resolve, reject })
       next()
     })
   const view = (queue: Job[]): SignatureSuite => ({

@@ -1,7 +1,7 @@
 /** The applied blocks, the tree over their leaves, and the memberships that they define. */
 import { fromU64, toHex } from '../../src/bytes.ts'
 import { invariant } from '../../src/errors.ts'
-import { type ChainState, genesisState } from '../../src/ledger/chain.ts'
+import type { ChainState } from '../../src/ledger/chain.ts'
 import { decodeEntry, type Entry, prunedEntry } from '../../src/ledger/entry.ts'
 import type { Genesis } from '../../src/ledger/genesis.ts'
 import { decodeLeaves, type Hole, type LeavesWithHoles } from '../../src/ledger/hole.ts'
@@ -99,7 +99,8 @@ export class AppliedChain {
   /** The chain after the newest applied block. */
   get state(): ChainState {
     const { height, term, hash, size, time } = this.#tip
-    return { ...genesisState(this.genesis), membership: this.members.newest, height, term, hash, size, time }
+    const { parameters } = this.genesis
+    return { parameters, membership: this.members.newest, height, term, hash, size, time }
   }
 
   /** The memberships up to the applied tip. */

@@ -5,10 +5,14 @@
  */
 import { crc32 } from 'node:zlib'
 import { toHex } from '../../src/bytes.ts'
+import { crc32 as shortCrc32 } from '../../src/crc.ts'
+import { isLookupKey } from './keys.ts'
 import type { Kv, KvWrite } from './kv.ts'
 import { damaged, type StoreError } from './store-error.ts'
 
 export const CHECKSUM_BYTES = 4
+/** With its checksum, such a value stays in V8's heap. */
+const SHORT_VALUE_BYTES_MAX = 60
 
 /** Close and reopen `raw` through the result. */
 export function checkedKv(raw: Kv): Kv {
@@ -55,12 +59,14 @@ export function sealValue(key: Uint8Array, value: Uint8Array): Uint8Array {
 function sealBatch(batch: readonly KvWrite[]): KvWrite[] {
   let size = 0
   for (const { key, value } of batch) {
+    if (isShortLookup(key, value)) continue
     size += key.length + (value === undefined ? 0 : value.length + CHECKSUM_BYTES)
   }
   const bytes = new Uint8Array(Buffer.allocUnsafeSlow(size).buffer)
   const view = new DataView(bytes.buffer)
   let at = 0
   return batch.map(({ key, value }) => {
+    if (isShortLookup(key, value)) return { key, value: sealShort(key, value!) }
     const start = at
     bytes.set(key, start)
     const middle = start + key.length
@@ -72,6 +78,19 @@ function sealBatch(batch: readonly KvWrite[]): KvWrite[] {
     at = end + CHECKSUM_BYTES
     return { key: bytes.subarray(start, middle), value: bytes.subarray(middle, at) }
   })
+}
+
+/** Most writes are such records. They go to the index, not to LevelDB. */
+function isShortLookup(key: Uint8Array, value: Uint8Array | undefined): boolean {
+  return value !== undefined && value.length <= SHORT_VALUE_BYTES_MAX && isLookupKey(key)
+}
+
+function sealShort(key: Uint8Array, value: Uint8Array): Uint8Array {
+  const sealed = new Uint8Array(value.length + CHECKSUM_BYTES)
+  sealed.set(value)
+  const sum = shortCrc32(value, shortCrc32(key))
+  for (let i = 0; i < CHECKSUM_BYTES; i++) sealed[value.length + i] = sum >>> (24 - 8 * i)
+  return sealed
 }
 
 /** The value in `stored`. Throws StoreError `store-damaged` unless it was written under this key. */

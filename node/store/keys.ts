@@ -24,6 +24,7 @@
  *
  * From layout 6 on, the large indexes (L, E, S, Y and J) are not in LevelDB, but in files of their own: indexed-kv.ts.
  */
+import { hash } from 'node:crypto'
 import { concat, u64, utf8 } from '../../src/bytes.ts'
 import { sha256 } from '../../src/crypto/hash.ts'
 
@@ -79,7 +80,7 @@ export const firstIndexKey = (index: number) => key('I', u64(index))
 export const leafKey = (hash: Uint8Array) => key('L', hash)
 export const tileKey = (level: number, index: number) => key('T', Uint8Array.of(level), u64(index))
 /** By the name of an event, see `Entry.names`. */
-export const eventKey = (name: string) => eventHashKey(sha256(utf8(name)))
+export const eventKey = (name: string) => hashedKey('E', name, 32, 33)
 export const eventHashKey = (hash: Uint8Array) => key('E', hash)
 export const changeKey = (sequence: number) => key('A', u64(sequence))
 export const certificateKey = (size: number) => key('C', u64(size))
@@ -101,7 +102,9 @@ export type IndexedAttribute = keyof typeof INDEXED
 
 /** @param firstIndex first leaf of the block that the record is about */
 export function indexKey(attribute: IndexedAttribute, value: string, firstIndex: number): Uint8Array {
-  return key(INDEXED[attribute], sha256(utf8(value)).subarray(0, 16), u64(firstIndex))
+  const bytes = hashedKey(INDEXED[attribute], value, 16, 25)
+  bytes.set(u64(firstIndex), 17)
+  return bytes
 }
 
 /** The attributes whose values are listed. Subjects can be too many. */
@@ -153,6 +156,18 @@ export const CERTIFICATES = { from: certificateKey(0), to: utf8('D') }
 export const WITNESSED = { from: witnessedKey(0), to: utf8('X') }
 /** All pending entries. */
 export const PENDING = { from: utf8('P'), to: utf8('Q') }
+
+/**
+ * A key of `length` bytes that begins with the prefix and `hashBytes` of the text's SHA-256. Each event needs such keys, and
+ * hashing from text to text takes a third of the time: a short array would first be moved out of V8's heap.
+ */
+function hashedKey(prefix: string, text: string, hashBytes: number, length: number): Uint8Array {
+  const digest = hash('sha256', text, 'binary')
+  const bytes = new Uint8Array(length)
+  bytes[0] = prefix.charCodeAt(0)
+  for (let i = 0; i < hashBytes; i++) bytes[1 + i] = digest.charCodeAt(i)
+  return bytes
+}
 
 function key(prefix: string, ...parts: readonly Uint8Array[]): Uint8Array {
   let length = 1

@@ -4,16 +4,17 @@
  */
 import { sha256 as noble } from '@noble/hashes/sha2.js'
 import { concat } from '../bytes.ts'
+import { ENTRY_BYTES_MAX } from '../limits.ts'
 
 type Hash = (bytes: Uint8Array) => Uint8Array
 
 let current: Hash = noble
 
 /**
- * Buffer for concatenating short inputs, used millions of times for tree nodes. Its contents stay in memory until
+ * Buffer for concatenating inputs, used millions of times for leaves and tree nodes. Its contents stay in memory until
  * the next call, so never pass a secret in several parts.
  */
-const buffer = new Uint8Array(8_192)
+const buffer = new Uint8Array(1 + ENTRY_BYTES_MAX)
 
 /** Derive no keys with this: a copy of the digest may stay in memory. */
 export function sha256(...parts: readonly Uint8Array[]): Uint8Array {

@@ -10,7 +10,7 @@ import { ENVELOPE_SIGNATURES_MAX } from '../limits.ts'
 import type { Block, SealPlace } from './block.ts'
 import { adminsOf, applyChange, type Change } from './change.ts'
 import type { Envelope } from './dsse.ts'
-import { type Entry, entryAt, type SignatureCheck, signatureCheck, uniqueHashes } from './entry.ts'
+import { type Entry, entryAt, type SignatureCheck, signatureCheck, uniqueIds } from './entry.ts'
 import type { EpochStatement } from './epoch-record.ts'
 import type { Claim } from './event.ts'
 import type { Genesis, GenesisParameters } from './genesis.ts'
@@ -95,7 +95,7 @@ export interface CheckedBlock {
  * FormatError.
  * @param now this node's clock in ms, to reject seals from the future; Infinity for blocks of the past
  * @param decode reads the leaf at an index of the block; a node can pass entries that it has decoded already
- * @param seen whether the chain already has one of the entry's `uniqueHashes`, in hex
+ * @param seen whether the chain already has one of the entry's `uniqueIds`
  */
 export function checkBlock(
   state: ChainState,
@@ -137,7 +137,7 @@ export function checkBlock(
   let changes = 0
   const entries = block.leaves.slice(0, -1).map((leaf, i) => {
     const entry = decode(leaf, i)
-    for (const id of uniqueHashes(entry).map(toHex)) {
+    for (const id of uniqueIds(entry)) {
       if (ids.has(id) || seen(id))
         throw new RefusedError('duplicate-entry', `Entry ${entry.id} is already in the chain.`)
       ids.add(id)

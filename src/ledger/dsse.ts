@@ -32,10 +32,15 @@ export function isKeyId(text: string): boolean {
   return KEY_ID.test(text)
 }
 
+/** The start of the last encoding. Entries that follow one another mostly have the same type. */
+let last: { readonly payloadType?: string; readonly head: Uint8Array } = { head: new Uint8Array(0) }
+
 /** The bytes to sign: DSSE's pre-authentication encoding, `DSSEv1 SP len(type) SP type SP len(body) SP body`. */
 export function pae(payloadType: string, payload: Uint8Array): Uint8Array {
-  const typeBytes = utf8(payloadType).length
-  return concat(utf8(`DSSEv1 ${typeBytes} ${payloadType} ${payload.length} `), payload)
+  if (payloadType !== last.payloadType) {
+    last = { payloadType, head: utf8(`DSSEv1 ${utf8(payloadType).length} ${payloadType} `) }
+  }
+  return concat(last.head, utf8(`${payload.length} `), payload)
 }
 
 /** Signs `payload` once with each signer. `keyid` is the id of the signer's key. */
@@ -94,6 +99,8 @@ export function decodeEnvelope(bytes: Uint8Array): Envelope {
   throw new FormatError('json-not-canonical', 'The envelope is not in canonical form (RFC 8785).')
 }
 
+const recent = { payloadType: '', keyid: '' }
+
 /**
  * Splits an envelope in canonical form into its values without a JSON parser, which takes a third of the time: four
  * fifths of a leaf are its signature. No value contains a quote; the caller checks the values. Returns undefined
@@ -117,21 +124,22 @@ function takeApart(spelled: string, bytes: Uint8Array): Json | undefined {
     at = valueEnd()
     return spelled.slice(start, at)
   }
-  // Copies the value. A slice would keep the whole text in memory as long as the value lives.
-  const short = (): string => {
+  // Copies the value, unless the last envelope had it, too. A slice would keep the whole text in memory as long as the value
+  // lives.
+  const short = (name: keyof typeof recent): string => {
     const start = at
-    at = valueEnd()
-    return fromUtf8(bytes.subarray(start, at))
+    if (long() !== recent[name]) recent[name] = fromUtf8(bytes.subarray(start, at))
+    return recent[name]
   }
   if (!skip('{"payload":"')) return undefined
   const payload = long()
   if (!skip('","payloadType":"')) return undefined
-  const payloadType = short()
+  const payloadType = short('payloadType')
   if (!skip('","signatures":[')) return undefined
   const signatures: Json[] = []
   do {
     if (!skip('{"keyid":"')) return undefined
-    const keyid = short()
+    const keyid = short('keyid')
     if (!skip('","sig":"')) return undefined
     const sig = long()
     if (!skip('"}')) return undefined
@@ -172,7 +180,7 @@ export function envelopeFromJson(value: Json | undefined): Envelope {
   const signatures = array(envelope.signatures, '"signatures"', 1, ENVELOPE_SIGNATURES_MAX).map(
     signatureFromJson,
   )
-  if (new Set(signatures.map(({ keyid }) => keyid)).size !== signatures.length) {
+  if (signatures.length > 1 && new Set(signatures.map(({ keyid }) => keyid)).size !== signatures.length) {
     throw new FormatError('bad-field', 'Two signatures name the same key.')
   }
   return { payload: fromBase64(envelope.payload), payloadType, signatures }

@@ -88,6 +88,11 @@ export function uniqueHashes({ hash, envelope, epoch }: Entry): readonly Uint8Ar
   return envelope.payloadType === PAYLOAD_TYPES.decision ? [hash, sha256(envelope.payload)] : [hash]
 }
 
+/** `uniqueHashes` in hex. */
+export function uniqueIds(entry: Entry): readonly string[] {
+  return uniqueHashes(entry).map((hash) => (hash === entry.hash ? entry.id : toHex(hash)))
+}
+
 /** No leaf and no decision has this hash, since the hashed bytes begin with neither 00 nor JSON. */
 export function epochNumberHash(number: number): Uint8Array {
   return sha256(utf8(`epoch ${number}`))
@@ -120,7 +125,9 @@ function namesOf({ payloadType, payload, signatures }: Envelope, claims: readonl
   if (payloadType === PAYLOAD_TYPES.inToto) {
     return [JSON.stringify([payloadType, signatures[0]!.keyid, toHex(sha256(payload))])]
   }
-  return claims.flatMap(({ source, id }) => (id === undefined ? [] : [eventName(source, id)]))
+  const names: string[] = []
+  for (const { source, id } of claims) if (id !== undefined) names.push(eventName(source, id))
+  return names
 }
 
 export function eventName(source: string, id: string): string {
@@ -135,7 +142,9 @@ function readPayload(payloadType: string, payload: Uint8Array, read: typeof read
 }
 
 function entryOf(bytes: Uint8Array, hash: Uint8Array, envelope: Envelope, content: Content): Entry {
-  return { bytes, hash, id: toHex(hash), envelope, ...content, names: namesOf(envelope, content.claims) }
+  const { claims, change } = content
+  const entry = { bytes, hash, id: toHex(hash), envelope, claims, names: namesOf(envelope, claims) }
+  return change ? { ...entry, change } : entry
 }
 
 /** A signature to verify. Verification is slow, so the caller does it in parallel. */

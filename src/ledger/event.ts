@@ -5,7 +5,7 @@
 import { fromBase64 } from '../bytes.ts'
 import { FormatError, RefusedError } from '../errors.ts'
 import { sameJson } from '../exact-json.ts'
-import { array, isObject, type Json, type JsonObject, object, parseJson, text } from '../json.ts'
+import { array, isObject, isText, type Json, type JsonObject, object, parseJson, text } from '../json.ts'
 import { ATTRIBUTE_BYTES_MAX, BATCH_EVENTS_MAX, ENTRY_BYTES_MAX } from '../limits.ts'
 import { asGiven, filledIn } from './filled-in.ts'
 import { isJsonType, isMediaType } from './media-type.ts'
@@ -43,6 +43,9 @@ const DIGEST_NAME_BYTES_MAX = 64
 const DIGEST_BYTES_MAX = ATTRIBUTE_BYTES_MAX - DIGEST_NAME_BYTES_MAX - 1
 
 const REQUIRED = ['specversion', 'id', 'source', 'type', 'subject', 'time', 'datacontenttype'] as const
+
+const REQUIRED_NAMES: ReadonlySet<string> = new Set(REQUIRED)
+const ATTRIBUTE_NAME = /^[a-z0-9]{1,64}$/
 
 const RESERVED: readonly string[] = Object.values(PAYLOAD_TYPES).filter((type) => !WITH_EVENTS.includes(type))
 
@@ -144,22 +147,23 @@ function readRecordedEvent(value: Json): Claim {
   }
   checkedText(event, 'datacontenttype')
   if (event.dataschema !== undefined) checkedText(event, 'dataschema')
-  const claim = {
+  const claim: { -readonly [name in keyof Claim]: Claim[name] } = {
     id: checkedText(event, 'id'),
     source: checkedText(event, 'source'),
     type: checkedText(event, 'type'),
     subject: checkedText(event, 'subject'),
     time: timestamp(event.time),
-    ...(filledIn(event).includes('time') && { timeFilledIn: true as const }),
-    ...(event.ledger === undefined ? {} : { ledger: checkedText(event, 'ledger') }),
   }
+  if (filledIn(event).includes('time')) claim.timeFilledIn = true
+  if (event.ledger !== undefined) claim.ledger = checkedText(event, 'ledger')
   return withFile(claim, event.data)
 }
 
 /** Whether the data of an event, or a statement, describes a file, as that of `qat log --file` does. */
 export function describesFile(data: unknown): boolean {
-  const [own, custom] = isObject(data as Json) ? [data as JsonObject, (data as JsonObject).customData] : []
-  return isObject(own?.file) || (isObject(custom) && isObject(custom.file))
+  return (
+    isObject(data) && (isObject(data.file) || (isObject(data.customData) && isObject(data.customData.file)))
+  )
 }
 
 function withFile(claim: Claim, data: Json | undefined): Claim {
@@ -175,6 +179,7 @@ function readDecision(value: Json): Claim {
 
 function readBatch(value: Json, read: EventReader): Claim[] {
   const claims = array(value, 'The batch', 1, BATCH_EVENTS_MAX).map(read)
+  if (new Set(claims.map(({ id }) => id)).size === claims.length) return claims
   // A source has no control character.
   const names = new Set(claims.map(({ source, id }) => `${source}\n${id}`))
   if (names.size !== claims.length)
@@ -251,7 +256,7 @@ function checkAttribute(name: string, value: Json): void {
     fromBase64(value)
     return
   }
-  if (!/^[a-z0-9]{1,64}$/.test(name)) {
+  if (!REQUIRED_NAMES.has(name) && !ATTRIBUTE_NAME.test(name)) {
     throw new FormatError(
       'unknown-field',
       `${JSON.stringify(name.slice(0, 64))} is not a CloudEvents attribute name.`,
@@ -265,7 +270,7 @@ function checkAttribute(name: string, value: Json): void {
     const kinds = 'a text, true, false, or an integer from -2^31 to 2^31 - 1 in digits only'
     throw new FormatError('bad-field', `The attribute "${name}" must be ${kinds}.`)
   }
-  text(value, `"${name}"`, ATTRIBUTE_BYTES_MAX)
+  if (!isText(value, ATTRIBUTE_BYTES_MAX)) text(value, `"${name}"`, ATTRIBUTE_BYTES_MAX)
 }
 
 function attributeText(holder: JsonObject, name: string): string {

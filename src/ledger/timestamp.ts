@@ -15,20 +15,23 @@ export const TIMESTAMP_PATTERN = RFC3339.source
  */
 export function isTimestamp(text: string): boolean {
   if (!RFC3339.test(text)) return false
-  const twoDigits = (at: number) => 10 * (text.charCodeAt(at) - ZERO) + text.charCodeAt(at + 1) - ZERO
-  const month = twoDigits(5)
-  const day = twoDigits(8)
+  const month = twoDigits(text, 5)
+  const day = twoDigits(text, 8)
   const hasOffset = text[text.length - 3] === ':'
   return (
     month >= 1 &&
     month <= 12 &&
     day >= 1 &&
-    day <= daysIn(100 * twoDigits(0) + twoDigits(2), month) &&
-    twoDigits(11) <= 23 &&
-    twoDigits(14) <= 59 &&
-    twoDigits(17) <= 59 &&
-    (!hasOffset || (twoDigits(text.length - 5) <= 23 && twoDigits(text.length - 2) <= 59))
+    day <= daysIn(100 * twoDigits(text, 0) + twoDigits(text, 2), month) &&
+    twoDigits(text, 11) <= 23 &&
+    twoDigits(text, 14) <= 59 &&
+    twoDigits(text, 17) <= 59 &&
+    (!hasOffset || (twoDigits(text, text.length - 5) <= 23 && twoDigits(text, text.length - 2) <= 59))
   )
+}
+
+function twoDigits(text: string, at: number): number {
+  return 10 * (text.charCodeAt(at) - ZERO) + text.charCodeAt(at + 1) - ZERO
 }
 
 function daysIn(year: number, month: number): number {

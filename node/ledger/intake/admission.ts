@@ -205,8 +205,9 @@ export class Admission {
   }
 
   #judgeTimes({ claims }: Entry): Rejection | undefined {
-    // This node's own clock may be slow.
-    const error = untimely(claims, Math.max(this.#now(), this.#store.state.time))
+    // The time of the last block counts, too, because this node's clock may be slow. It is also cheaper to read.
+    if (!untimely(claims, this.#store.tip.time)) return undefined
+    const error = untimely(claims, Math.max(this.#now(), this.#store.tip.time))
     return error && { outcome: 'refused', error }
   }
 

@@ -8,7 +8,7 @@ import type { PublicKey, SignatureSuite } from '../../../src/crypto/suite.ts'
 import { invariant, RefusedError } from '../../../src/errors.ts'
 import { type Block, decodeBlockInSteps } from '../../../src/ledger/block.ts'
 import { type ChainState, checkBlock, extend } from '../../../src/ledger/chain.ts'
-import { type Entry, entryAt, uniqueHashes, verifyAll } from '../../../src/ledger/entry.ts'
+import { type Entry, entryAt, uniqueHashes, uniqueIds, verifyAll } from '../../../src/ledger/entry.ts'
 import { type Membership, orderingQuorum } from '../../../src/ledger/membership.ts'
 import { RULES, unknownRules } from '../../../src/ledger/rules.ts'
 import type { VerifyLanes } from '../../crypto/verify-queue.ts'
@@ -22,8 +22,6 @@ import type { Pool } from '../intake/pool.ts'
 interface Known extends AppliedBlock {
   readonly state: ChainState
   readonly ids: ReadonlySet<string>
-  /** The CloudEvents of its entries, by `Entry.names`. */
-  readonly events: ReadonlySet<string>
   /** A certificate covers it, so no other block can take its height. */
   readonly proven: boolean
 }
@@ -109,8 +107,8 @@ export class Unapplied {
   overlaps(hash: string, entry: Entry): boolean {
     const names = entry.names
     for (let at = this.#known.get(hash); at; at = this.#known.get(toHex(at.block.seal.previous))) {
-      const { ids, events } = at
-      if (ids.has(entry.id) || names.some((name) => events.has(name))) return true
+      const events = eventsOf(at)
+      if (at.ids.has(entry.id) || names.some((name) => events.has(name))) return true
     }
     return false
   }
@@ -262,11 +260,12 @@ export class Unapplied {
    * from the leader and by catching up, and be applied while the second copy is being checked.
    */
   async #recorded(blocks: readonly AppliedBlock[]): Promise<string[]> {
-    const leaves = blocks.flatMap(({ block, entries }) =>
-      entries.flatMap((entry, i) =>
-        uniqueHashes(entry).map((hash) => ({ hash, index: block.seal.firstIndex + i })),
-      ),
-    )
+    const leaves: { hash: Uint8Array; index: number }[] = []
+    for (const { block, entries } of blocks) {
+      for (const [i, entry] of entries.entries()) {
+        for (const hash of uniqueHashes(entry)) leaves.push({ hash, index: block.seal.firstIndex + i })
+      }
+    }
     const found = await this.#store.leaves.find(leaves.map(({ hash }) => hash))
     const elsewhere = leaves.filter(({ index }, i) => found[i] !== undefined && found[i] !== index)
     return elsewhere.map(({ hash }) => toHex(hash))
@@ -274,8 +273,19 @@ export class Unapplied {
 }
 
 function known(block: Block, entries: readonly Entry[], state: ChainState, proven: boolean): Known {
-  const ids = new Set(entries.flatMap((entry) => uniqueHashes(entry).map(toHex)))
-  return { block, entries, state, ids, proven, events: new Set(entries.flatMap(({ names }) => names)) }
+  const ids = new Set<string>()
+  for (const entry of entries) for (const id of uniqueIds(entry)) ids.add(id)
+  return { block, entries, state, ids, proven }
+}
+
+/** Only a leader needs them, and only if it proposes on top of a block that is not applied yet. */
+const eventNames = new WeakMap<readonly Entry[], ReadonlySet<string>>()
+
+/** The CloudEvents of a block's entries, by `Entry.names`. */
+function eventsOf({ entries }: Known): ReadonlySet<string> {
+  const names = eventNames.get(entries) ?? new Set(entries.flatMap((entry) => entry.names))
+  eventNames.set(entries, names)
+  return names
 }
 
 /** The voters and learners. A node that was just removed stays a learner, so that it learns of its removal. */

@@ -8,7 +8,9 @@ import type { Amended } from './ports.ts'
 const scratch = Buffer.alloc(64)
 
 export function hashOfKey(key: Binary): KeyHash {
-  return hashOf(scratch, 0, scratch.write(key, 'latin1'))
+  // For so few bytes a loop is faster than a native call.
+  for (let i = 0; i < key.length; i++) scratch[i] = key.charCodeAt(i)
+  return hashOf(scratch, 0, key.length)
 }
 
 export class IndexView implements RecordReader {

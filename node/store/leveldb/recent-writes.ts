@@ -71,8 +71,13 @@ export class RecentWrites {
     const { sorted, added } = this.#keys[byte] ?? { sorted: [], added: [] }
     const inserts = added.length <= INSERTED_MAX
     for (const key of added.splice(0)) {
-      const position = inserts ? firstWhere(sorted.length, (i) => sorted[i]! > key) : sorted.length
-      sorted.splice(position, 0, key)
+      if (inserts)
+        sorted.splice(
+          firstWhere(sorted.length, (i) => sorted[i]! > key),
+          0,
+          key,
+        )
+      else sorted.push(key)
     }
     return inserts ? sorted : sorted.sort()
   }
