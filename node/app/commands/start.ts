@@ -18,6 +18,7 @@ import { LOG_LEVELS, type NodeSettings, VERIFIERS } from '../../folder/config-fi
 import { FILES } from '../../folder/layout.ts'
 import { isObserverFolder, keepSources, keptSources, makeObserverFolder } from '../../folder/observer.ts'
 import { OperationError } from '../../platform/operation-error.ts'
+import { releaseMemory } from '../../platform/release-memory.ts'
 import { hostOf } from '../../rpc/host.ts'
 import { FEATURE_OPTIONS } from './feature-options.ts'
 
@@ -211,6 +212,7 @@ async function run(options: Options): Promise<void> {
   if (apart && !json) printText(`\n${apart.note}`)
   // Tells a parent process that this process answers at the port, and below, why it ends.
   if (process.connected) process.send?.({ event: 'ready' })
+  void releaseMemory()
   const end = await Promise.race([stopped, failed.promise, removed.promise])
   if (end === 'removed') {
     if (process.connected) process.send?.({ event: 'removed' })
