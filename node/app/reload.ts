@@ -1,7 +1,7 @@
 /** Applies a changed qat.yaml to a running node. */
 import { resolve } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
-import { type TObject, Type } from 'typebox'
+import { Type } from 'typebox'
 import { QatError } from '../../src/errors.ts'
 import type { JsonObject } from '../../src/json.ts'
 import { rpcError } from '../api/errors.ts'
@@ -12,6 +12,7 @@ import { readIdentity } from '../platform/tls-files.ts'
 import { type Method, method } from '../rpc/method.ts'
 import { params } from '../rpc/schemas.ts'
 import type { NamedFeature } from './open-features.ts'
+import type { SettingsCheck } from './settings.ts'
 
 interface Reloaded {
   /** Names of the settings that are now in force. */
@@ -22,7 +23,7 @@ interface Reloaded {
 
 interface ReloadTask {
   readonly dir: string
-  readonly settings: TObject
+  readonly checkSettings: SettingsCheck
   /** The file with which the node started. */
   readonly file: ConfigFile
   readonly features: readonly NamedFeature[]
@@ -36,7 +37,7 @@ interface ReloadTask {
  */
 export function openReload({
   dir,
-  settings,
+  checkSettings,
   file,
   features,
   setLogLevel,
@@ -47,7 +48,7 @@ export function openReload({
   return async () => {
     const next = await readConfigFile(dir)
     const { name: named, logLevel, rpc } = checkConfig(dir, () => nodeSettings(next))
-    checkConfig(dir, () => next.check(settings))
+    await checkSettings(next)
     // The node reads them only at its next start, which must not fail then.
     if (named !== ownName) throw wrongName(dir, named, ownName)
     if (rpc.tls) await readIdentity({ cert: resolve(dir, rpc.tls.cert), key: resolve(dir, rpc.tls.key) })

@@ -20,7 +20,6 @@ import { type NodeSettings, SCRUB_HOURS } from '../folder/config-file.ts'
 import { keepEvidence, keepReason, readEvidenceFolder } from '../folder/evidence-folder.ts'
 import { recordFingerprints, refuseCorruptFiles } from '../folder/fingerprints.ts'
 import {
-  checkConfig,
   FILES,
   FolderError,
   type NodeConfig,
@@ -41,7 +40,6 @@ import { Scrubber } from '../ledger/scrub/scrubber.ts'
 import { ArchiveStart } from '../ledger/sync/import/archive-start.ts'
 import { rpcSource } from '../ledger/sync/rpc-source.ts'
 import { REKEY_LIMITS } from '../links/session.ts'
-import { createNetwork } from '../net/libp2p-network.ts'
 import { noPeers } from '../net/no-peers.ts'
 import { systemClock } from '../platform/clock.ts'
 import { createLogger, type Logger } from '../platform/logger.ts'
@@ -61,7 +59,7 @@ import { openArchive, openNodeStore } from './open-archive.ts'
 import { openFeatures } from './open-features.ts'
 import { keysMethod, ownKeys } from './own-keys.ts'
 import { noticeChanges, openReload, reloadMethod } from './reload.ts'
-import { settingsOf } from './settings.ts'
+import { settingsCheck } from './settings.ts'
 
 const TLS_EXPIRY = {
   use: 'tls',
@@ -151,8 +149,8 @@ async function startOnce(
   const upgraded = await upgradeFolder(dir, repairedFiles.add)
   const { file, config, genesis } = await readNodeFolder(dir)
   const features = options.features ?? FEATURES
-  const settings = settingsOf(features)
-  checkConfig(dir, () => file.check(settings))
+  const checkSettings = settingsCheck(dir, features)
+  await checkSettings(file)
   await verifyGenesis(opensslSuite, genesis)
   const { name, peers = [] } = config
   const { logLevel = 'info', verifier } = { ...config, ...options }
@@ -270,9 +268,10 @@ async function startOnce(
     const opened = await openFeatures(features, kernel, config.features, options.given, closers)
     const sources = options.sources?.map(({ rpc, token }) => rpcSource(rpc, name, token))
     kernel.sources = sources?.map(({ call }) => call) ?? []
+    // An observer does not load libp2p.
     const network = sources
       ? { ...noPeers, links: () => [] }
-      : await createNetwork({
+      : await (await import('../net/libp2p-network.ts')).createNetwork({
           self: name,
           genesisId: genesis.block.id,
           peerSeed: keys.link.peerSeed,
@@ -385,7 +384,7 @@ async function startOnce(
     }
     const reloadSettings = openReload({
       dir,
-      settings,
+      checkSettings,
       file,
       features: opened,
       ...(options.logLevel === undefined && {

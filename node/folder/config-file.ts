@@ -7,7 +7,7 @@ import { FormatError } from '../../src/errors.ts'
 import { isObject, type JsonObject } from '../../src/json.ts'
 import { checkMemberName } from '../../src/ledger/names.ts'
 import { VALIDATORS_MAX } from '../../src/limits.ts'
-import { schemaFault } from '../platform/check-schema.ts'
+import { type SchemaFault, schemaFault } from '../platform/check-schema.ts'
 import { editedText } from '../platform/json-fault.ts'
 import { proxiesIn } from '../platform/proxies.ts'
 import { text } from '../platform/setting.ts'
@@ -162,9 +162,18 @@ export class ConfigFile {
 
   /** Returns the settings if they match the schema. Throws FormatError, which names the line and the field. */
   check<S extends TObject>(schema: S): Static<S> {
-    const fault = schemaFault(schema, this.value)
-    if (fault) throw new FormatError('bad-field', `Line ${this.#text.lineOf(fault.path)}: ${fault.why}`)
+    this.#refuse(schemaFault(schema, this.value))
     return this.value as Static<S>
+  }
+
+  /** Checks one setting, if the file has it. Throws as `check`. */
+  checkSection(name: string, schema: TObject): void {
+    const section = this.value[name]
+    if (section !== undefined) this.#refuse(schemaFault(schema, section, [name]))
+  }
+
+  #refuse(fault: SchemaFault | undefined): void {
+    if (fault) throw new FormatError('bad-field', `Line ${this.#text.lineOf(fault.path)}: ${fault.why}`)
   }
 }
 

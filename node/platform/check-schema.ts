@@ -1,13 +1,12 @@
 /** Checks files that people write, such as qat.yaml, control maps and the rules of gates, against a JSON Schema. */
-import { Ajv, type ErrorObject } from 'ajv'
+import type { ErrorObject } from 'ajv'
 import { closestMatch } from 'leven'
 import { FormatError } from '../../src/errors.ts'
 import type { Json } from '../../src/json.ts'
+import { compileSchema } from './compile-schema.ts'
 import type { Path } from './yaml-text.ts'
 
-const ajv = new Ajv({ strict: true, allowUnionTypes: true, verbose: true })
-
-interface SchemaFault {
+export interface SchemaFault {
   /** The way to the value that is wrong. */
   readonly path: Path
   /** A sentence that names the field. */
@@ -16,8 +15,9 @@ interface SchemaFault {
 
 /** The first fault of a value, or undefined if it matches the schema. @param place of the value in its file */
 export function schemaFault(schema: object, value: Json, place: Path = []): SchemaFault | undefined {
-  if (ajv.validate(schema, value)) return undefined
-  const error = ajv.errors![0]!
+  const fits = compileSchema(schema)
+  if (fits(value)) return undefined
+  const error = fits.errors![0]!
   const path = [...place, ...pathOf(error.instancePath)]
   const unknown = error.params.additionalProperty
   return { path: unknown === undefined ? path : [...path, unknown], why: describe(error, path) }

@@ -2,6 +2,8 @@
  * What a feature is: a folder, and one line in list.ts. It declares its own configuration, methods, routes,
  * followers and meters beside its code. In a node it uses the ledger, its store and the network through the kernel
  * alone. Its commands are in its directory `commands/`, and have a line in app/programs/commands.ts: a node loads none.
+ *
+ * Every node loads the file that declares a feature, so that file imports with `import()` what only a configured feature needs.
  */
 import type { Static, TObject } from 'typebox'
 import type { JsonObject } from '../../src/json.ts'
@@ -17,8 +19,11 @@ import type { Method } from '../rpc/method.ts'
 export interface Feature<C extends TObject = TObject> {
   /** The feature's name, and its field in qat.yaml. */
   readonly name: string
-  /** The schema of the feature's field in qat.yaml, with a description of each setting. It is checked before `open`. */
-  readonly config?: C
+  /**
+   * The schema of the feature's field in qat.yaml, with a description of each setting. It is checked before `open`.
+   * A schema that needs much code is loaded by a function, which a node calls only if its file has the field.
+   */
+  readonly config?: C | (() => Promise<C>)
   /**
    * Checks what the schema cannot, such as the files that settings name, for "qat node config check". Throws what `open` throws for
    * the same settings: a QatError, which says what is wrong.
@@ -38,6 +43,10 @@ export interface Feature<C extends TObject = TObject> {
 
 /** Infers the type of the configuration from its schema, then erases it so that all features fit one list. */
 export const feature = <C extends TObject>(row: Feature<C>): Feature => row as unknown as Feature
+
+export async function schemaOf({ config }: Feature): Promise<TObject | undefined> {
+  return typeof config === 'function' ? config() : config
+}
 
 export interface OpenFeature<C extends TObject = TObject> {
   readonly methods?: readonly Method[]

@@ -77,6 +77,11 @@ export interface Server {
 /** For each kind of failed call, this many per minute are logged in full. */
 const FAILURES_LOGGED = 10
 
+/** Replaces Fastify's schema compilers, which it would load although no route has a schema. */
+const noSchemas = (): never => {
+  throw new Error('Routes cannot have schemas.')
+}
+
 export async function createServer(options: ServerOptions): Promise<Server> {
   const { service, meters, tls, acceptsTls12, isProxy = () => false } = options
   const { requests, heldBytes, certificateEnd } = rpcMeters(meters)
@@ -112,6 +117,7 @@ export async function createServer(options: ServerOptions): Promise<Server> {
     trustProxy: isProxy,
     requestTimeout: limits.requestMs,
     exposeHeadRoutes: false,
+    schemaController: { compilersFactory: { buildValidator: noSchemas, buildSerializer: noSchemas } },
   })
   const { name, genesis } = service.view().status
   const access = new Access({

@@ -1,20 +1,20 @@
-/** Checks parameters against their schema, compiled once. An error is one sentence. */
-import { Ajv, type ErrorObject } from 'ajv'
+/** Checks parameters against their schema, compiled at the first call. An error is one sentence. */
+import type { ErrorObject, ValidateFunction } from 'ajv'
 import type { TSchema } from 'typebox'
 import type { Json, JsonObject } from '../../src/json.ts'
 import { type RpcError, rpcError } from '../api/errors.ts'
-
-const ajv = new Ajv({ strict: true, allowUnionTypes: true })
+import { compileSchema } from '../platform/compile-schema.ts'
 
 /** Returns the parameters if they match the schema. Throws RpcError `invalid-params`. */
 export type ParamsCheck = (params: Json | undefined) => JsonObject
 
 export function compileParams(schema: TSchema): ParamsCheck {
-  const fits = ajv.compile<JsonObject>(schema)
+  let fits: ValidateFunction<JsonObject> | undefined
   return (params = {}) => {
     if (Array.isArray(params)) {
       throw rpcError('invalid-params', 'Send the parameters by name, as an object, not as a list.')
     }
+    fits ??= compileSchema<JsonObject>(schema)
     if (fits(params)) return params
     throw invalidParams(fits.errors?.[0])
   }

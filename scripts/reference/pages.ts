@@ -22,7 +22,7 @@ export async function referencePages(offer: Offer): Promise<Readonly<Record<stri
     'client.md': clientPage(),
     'commands.md': await commandsPage(),
     'rpc.md': rpcPage(offer),
-    'settings.md': settingsPage(),
+    'settings.md': await settingsPage(),
     'metrics.md': metricsPage(offer),
     'events.md': eventsPage(),
   }
@@ -115,8 +115,12 @@ function rightRow(right: Exclude<Need, 'nothing'>): string[] {
   return [right, ...ROLES.map((role) => (may(role, 'a') ? 'yes' : may(role, '*') ? 'without limits' : ''))]
 }
 
-function settingsPage(): string {
-  const rows = explain(settingsOf(FEATURES)).map(({ name, takes, meaning }) => [code(name), takes, meaning])
+async function settingsPage(): Promise<string> {
+  const rows = explain(await settingsOf(FEATURES)).map(({ name, takes, meaning }) => [
+    code(name),
+    takes,
+    meaning,
+  ])
   return page(
     'Settings',
     'These are the settings of `qat.yaml`. `qat node config explain NAME` shows them, and `qat node config check --dir ' +

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { FEATURES } from '../../node/features/list.ts'
 import { schemaFault } from '../../node/platform/check-schema.ts'
+import { schemaOf } from '../../node/plugin/feature.ts'
 import { QatError } from '../../src/errors.ts'
 import type { JsonObject } from '../../src/json.ts'
 import { scratch } from '../cli/run-qat.ts'
@@ -42,11 +43,12 @@ const UNUSABLE: Readonly<Record<string, readonly JsonObject[]>> = {
 describe('the check of settings', () => {
   const { path } = scratch()
 
-  for (const { name, config, check } of FEATURES) {
+  for (const each of FEATURES) {
+    const { name, config, check } = each
     if (!config) continue
     it(`finds what ${name} cannot use`, async () => {
       for (const settings of UNUSABLE[name] ?? assert.fail('Give settings that cannot be used.')) {
-        assert.equal(schemaFault(config, settings), undefined)
+        assert.equal(schemaFault(await schemaOf(each), settings), undefined)
         await assert.rejects(async () => check?.(path(), settings), QatError)
       }
     })

@@ -6,13 +6,13 @@ import { printJson, printText } from '../../cli/output.ts'
 import { givenPassphrase } from '../../crypto/given-passphrase.ts'
 import { FEATURES } from '../../features/list.ts'
 import { archiveSetting } from '../../folder/archive-setting.ts'
-import { checkConfig, FILES, readNodeFolder } from '../../folder/layout.ts'
+import { FILES, readNodeFolder } from '../../folder/layout.ts'
 import { checkOwnName } from '../../folder/own-name.ts'
 import { OperationError } from '../../platform/operation-error.ts'
 import { table } from '../../platform/text.ts'
 import { readIdentity } from '../../platform/tls-files.ts'
 import { type Explained, explain } from '../explain.ts'
-import { settingsOf } from '../settings.ts'
+import { settingsCheck, settingsOf } from '../settings.ts'
 
 const EXAMPLES = `
 Examples:
@@ -64,8 +64,8 @@ export function addConfigCommand(program: Command): void {
     )
 }
 
-function explainSettings(setting: string | undefined, { json }: GlobalOptions): void {
-  const schema = settingsOf(FEATURES)
+async function explainSettings(setting: string | undefined, { json }: GlobalOptions): Promise<void> {
+  const schema = await settingsOf(FEATURES)
   if (json) {
     printJson({ $schema: 'http://json-schema.org/draft-07/schema#', ...schema })
     return
@@ -97,7 +97,7 @@ function shortened(takes: string): string {
 
 async function check({ dir, json }: GlobalOptions & { readonly dir: string }): Promise<void> {
   const { file, config, genesis } = await readNodeFolder(dir)
-  checkConfig(dir, () => file.check(settingsOf(FEATURES)))
+  await settingsCheck(dir, FEATURES)(file)
   const isNameChecked = await checkOwnName(dir, config, genesis, await givenPassphrase())
   archiveSetting(dir, config)
   const { tls } = config.rpc

@@ -26,7 +26,7 @@ import { createClient014 } from './client-014.ts'
 import { credentialPaths, MAX_AGED_SECONDS, type QkdConfig, readCredentials } from './config.ts'
 import type { FibreStatus } from './kme/block-statistics.ts'
 import { QKD_EXPIRY, readKmeConfig } from './kme/config.ts'
-import { type Kme, type KmeEvents, startKme } from './kme/kme.ts'
+import type { Kme, KmeEvents } from './kme/kme.ts'
 import type { LinkEventKind } from './link-event.ts'
 import type { LinkChange, LinkService, LinkView } from './link-view.ts'
 import { qkdMeters } from './meters.ts'
@@ -102,6 +102,7 @@ export async function openNodeQkd(options: NodeQkdOptions): Promise<NodeQkd> {
   let files: TlsFiles | undefined
   if (config?.kme !== undefined) {
     const kmeConfig = await readKmeConfig(resolve(dir, config.kme))
+    const { startKme } = await import('./kme/kme.ts')
     kme = await startKme({ config: kmeConfig, clock, logger, events })
   }
   try {

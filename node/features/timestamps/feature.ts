@@ -4,7 +4,6 @@ import { STAMP_EVENTS } from '../../../src/light/anchors.ts'
 import { FILES, FolderError } from '../../folder/layout.ts'
 import { feature } from '../../plugin/feature.ts'
 import { DEFAULT_INTERVAL_SECONDS, TimestampsConfig } from './config.ts'
-import { Stamping } from './stamping.ts'
 
 /** A node without the setting does not load the ASN.1 library. */
 const load = () => import('./authority.ts')
@@ -20,6 +19,7 @@ export const timestamps = feature({
   async open(kernel, config) {
     if (!config) return {}
     const authorities = await (await load()).openAuthorities(kernel.dir, config)
+    const { Stamping } = await import('./stamping.ts')
     const stamping = new Stamping(
       kernel,
       authorities,

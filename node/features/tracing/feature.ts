@@ -3,8 +3,6 @@ import { join } from 'node:path'
 import { Type } from 'typebox'
 import { FILES, FolderError } from '../../folder/layout.ts'
 import { feature } from '../../plugin/feature.ts'
-import { SpanExporter } from './exporter.ts'
-import { Tracer } from './tracer.ts'
 
 const SEND_MS = 2_000
 
@@ -31,6 +29,7 @@ export const tracing = feature({
   async open(kernel, config) {
     if (!config) return {}
     checkUrl(kernel.dir, config)
+    const [{ SpanExporter }, { Tracer }] = await Promise.all([import('./exporter.ts'), import('./tracer.ts')])
     const exporter = new SpanExporter(config.url, kernel)
     kernel.watchSteps(new Tracer(kernel.name, kernel.clock, (span) => exporter.add(span)))
     return {

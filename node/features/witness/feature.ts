@@ -8,9 +8,7 @@ import type { KeyFact } from '../../folder/key-fact.ts'
 import { FILES, FolderError } from '../../folder/layout.ts'
 import { boundedLog } from '../../platform/bounded-log.ts'
 import { feature } from '../../plugin/feature.ts'
-import { WitnessClient } from './client.ts'
 import { readWitnesses, WitnessesConfig } from './config.ts'
-import { WitnessRounds } from './rounds.ts'
 
 export const witness = feature({
   name: 'witness',
@@ -27,6 +25,10 @@ export const witness = feature({
   },
   async open(kernel, config) {
     if (!config) return {}
+    const [{ WitnessClient }, { WitnessRounds }] = await Promise.all([
+      import('./client.ts'),
+      import('./rounds.ts'),
+    ])
     const { dir, clock, meters } = kernel
     const growth = async (from: number, to: number) =>
       (await kernel.reader.consistency(from, to)).map((hash) => fromHex(hash, HASH_BYTES))

@@ -1,12 +1,13 @@
-/** Takes events from systems that cannot sign entries themselves: each proves itself to the node, which signs. */
+/** Opens the feature on a node that has webhooks or streams. */
 import { isDeepStrictEqual } from 'node:util'
+import type { Static } from 'typebox'
 import { errorMessage } from '../../../src/errors.ts'
 import type { Kernel } from '../../kernel/kernel.ts'
-import { feature } from '../../plugin/feature.ts'
-import { openSenders, type Senders, WebhooksConfig } from './config.ts'
+import type { OpenFeature } from '../../plugin/feature.ts'
+import { openSenders, type Senders, type WebhooksConfig } from './config.ts'
 import { take } from './desk.ts'
 import { startRedelivery } from './github-redelivery.ts'
-import { openInbox, purgeUnusedInbox } from './inbox.ts'
+import { openInbox } from './inbox.ts'
 import { meterInbox, meterStreams } from './meters.ts'
 import { webhookMethods } from './methods.ts'
 import type { Received } from './receive.ts'
@@ -39,67 +40,63 @@ const findingsOf = ({ hooks }: Senders) =>
 /** What comes from other files than qat.yaml. */
 const secretsOf = ({ hooks }: Senders) => hooks.map(({ secrets, redeliver }) => ({ secrets, redeliver }))
 
-export const webhooks = feature({
-  name: 'webhooks',
-  config: WebhooksConfig,
-  // The command does not see the environment of the node.
-  check: (dir, config) => openSenders(dir, config),
-  async open(kernel, config) {
-    if (!config) return { start: () => purgeUnusedInbox(kernel) }
-    let settings = config
-    let senders = await openSenders(kernel.dir, settings, process.env)
-    const inbox = await openInbox(kernel)
-    meterInbox(inbox, kernel)
-    const recorder = new Recorder(inbox, kernel)
-    let recording: Promise<void> | undefined
-    let asking = Promise.resolve()
-    let askAgain = () => {}
-    const record = async (received: Received) => {
-      const taken = await take(received, inbox, kernel)
-      recorder.arrived()
-      return taken
-    }
-    const { dir, clock, logger, meters } = kernel
-    const ports = { dir, clock, logger, meters, take: record, messages: meterStreams(kernel) }
-    const findingsFollowers = () => findingsOf(senders).map((hook) => findingsFollower(hook, kernel, record))
-    let followers = findingsFollowers()
-    return {
-      methods: webhookMethods(inbox, recorder),
-      routes: webhookRoutes(() => senders.hooks, kernel, record),
-      followers: () => followers,
-      start(signal) {
-        recording = recorder.run(signal)
-        void inbox.purge()
-        const stopPurging = clock.every(PURGE_MS, () => void inbox.purge())
-        signal.addEventListener('abort', stopPurging, { once: true })
-        let present = new AbortController()
-        askAgain = () => {
-          present.abort()
-          present = new AbortController()
-          const until = AbortSignal.any([signal, present.signal])
-          asking = asking
-            .then(() => ask(senders, ports, until))
-            .catch((error: unknown) => logger.error({ error: errorMessage(error) }, 'streams are not read'))
-        }
+export async function open(
+  kernel: Kernel,
+  config: Static<typeof WebhooksConfig>,
+): Promise<OpenFeature<typeof WebhooksConfig>> {
+  let settings = config
+  let senders = await openSenders(kernel.dir, settings, process.env)
+  const inbox = await openInbox(kernel)
+  meterInbox(inbox, kernel)
+  const recorder = new Recorder(inbox, kernel)
+  let recording: Promise<void> | undefined
+  let asking = Promise.resolve()
+  let askAgain = () => {}
+  const record = async (received: Received) => {
+    const taken = await take(received, inbox, kernel)
+    recorder.arrived()
+    return taken
+  }
+  const { dir, clock, logger, meters } = kernel
+  const ports = { dir, clock, logger, meters, take: record, messages: meterStreams(kernel) }
+  const findingsFollowers = () => findingsOf(senders).map((hook) => findingsFollower(hook, kernel, record))
+  let followers = findingsFollowers()
+  return {
+    methods: webhookMethods(inbox, recorder),
+    routes: webhookRoutes(() => senders.hooks, kernel, record),
+    followers: () => followers,
+    start(signal) {
+      recording = recorder.run(signal)
+      void inbox.purge()
+      const stopPurging = clock.every(PURGE_MS, () => void inbox.purge())
+      signal.addEventListener('abort', stopPurging, { once: true })
+      let present = new AbortController()
+      askAgain = () => {
+        present.abort()
+        present = new AbortController()
+        const until = AbortSignal.any([signal, present.signal])
+        asking = asking
+          .then(() => ask(senders, ports, until))
+          .catch((error: unknown) => logger.error({ error: errorMessage(error) }, 'streams are not read'))
+      }
+      askAgain()
+    },
+    async reload(changed = {}) {
+      const next = await openSenders(kernel.dir, changed, process.env)
+      const isSame =
+        isDeepStrictEqual(changed, settings) && isDeepStrictEqual(secretsOf(next), secretsOf(senders))
+      if (isSame) return 'unchanged'
+      return () => {
+        const hasOtherFindings = !isDeepStrictEqual(findingsOf(next), findingsOf(senders))
+        settings = changed
+        senders = next
+        if (hasOtherFindings) followers = findingsFollowers()
         askAgain()
-      },
-      async reload(changed = {}) {
-        const next = await openSenders(kernel.dir, changed, process.env)
-        const isSame =
-          isDeepStrictEqual(changed, settings) && isDeepStrictEqual(secretsOf(next), secretsOf(senders))
-        if (isSame) return 'unchanged'
-        return () => {
-          const hasOtherFindings = !isDeepStrictEqual(findingsOf(next), findingsOf(senders))
-          settings = changed
-          senders = next
-          if (hasOtherFindings) followers = findingsFollowers()
-          askAgain()
-        }
-      },
-      async close() {
-        await Promise.all([recording, asking])
-        await inbox.close()
-      },
-    }
-  },
-})
+      }
+    },
+    async close() {
+      await Promise.all([recording, asking])
+      await inbox.close()
+    },
+  }
+}
