@@ -27,6 +27,8 @@ export interface QueryPage {
   readonly entries: readonly EntryView[]
   /** The leaf index that the search has reached; absent on the last page. */
   readonly next?: number
+  /** For a reader with a scope: the indexes of entries that are withheld although they have a matching event in it. */
+  readonly mixed?: readonly number[]
 }
 
 /** Asks for the sources or types that the ledger has. */

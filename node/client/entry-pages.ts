@@ -4,6 +4,7 @@ import type { Json } from '../../src/json.ts'
 import { INDEX_MAX } from '../../src/limits.ts'
 import { QUERY_LIMIT_MAX } from '../api/limits.ts'
 import type { EntryView } from '../api/results.ts'
+import { notifyMixed } from './mixed-notice.ts'
 import { atOneNode, isBehind } from './one-node.ts'
 import { type Page, queryPage, readReply, sizeOf } from './replies.ts'
 import { ask, LINEARIZABLE_MS, type Target } from './rpc.ts'
@@ -43,7 +44,11 @@ export async function* entryPages(
   let place: Place = { empty: 0 }
   let left = wanted
   do {
-    const { entries, next } = await atOneNode(target, async (node) => {
+    const {
+      entries,
+      next,
+      mixed = [],
+    } = await atOneNode(target, async (node) => {
       const from = await placeAt(node, place)
       const { cursor } = from
       // Only the first page needs it: the node has applied all those entries then.
@@ -57,8 +62,9 @@ export async function* entryPages(
       const reply = await ask(node, 'entry.query', params, isLinearizable ? LINEARIZABLE_MS : undefined)
       const page = readReply(reply, queryPage)
       const next = readReply(reply, () => placeAfter(page, from, query.order === 'asc', emptyPagesMax))
-      return { entries: verify ? await verify(node, page.entries) : page.entries, next }
+      return { entries: verify ? await verify(node, page.entries) : page.entries, next, mixed: page.mixed }
     })
+    if (mixed.length > 0) notifyMixed(target, mixed)
     yield entries
     left -= entries.length
     place = next

@@ -1,7 +1,7 @@
 /** Notices tell a caller what is neither a result nor an error, such as a retry. The library never prints them. */
 
 export interface Notice {
-  /** Stable, for programs: `retrying`, `failover`, `reconnecting`, `not-verified`, `pruned`, and those of recording. */
+  /** Stable, for programs: `retrying`, `failover`, `reconnecting`, `not-verified`, `pruned`, `mixed-batch`, and those of recording. */
   readonly code: string
   /** A `warning` qualifies a result. An `info` explains a delay. */
   readonly level: 'info' | 'warning'

@@ -63,6 +63,8 @@ export interface Page {
   readonly entries: readonly EntryView[]
   /** Cursor of the next page. */
   readonly next?: string
+  /** Indexes of entries that are withheld because they are only partly in the token's scope. */
+  readonly mixed?: readonly number[]
 }
 
 export function queryPage(value: Json): Page {
@@ -71,6 +73,9 @@ export function queryPage(value: Json): Page {
   return {
     entries,
     ...(page.next === undefined || page.next === null ? {} : { next: shortText(page.next, '"next"') }),
+    ...(page.mixed !== undefined && {
+      mixed: array(page.mixed, '"mixed"', 0, INDEX_MAX).map((index) => count(index, 'An index')),
+    }),
   }
 }
 

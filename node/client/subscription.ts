@@ -5,6 +5,7 @@ import type { EntryFilter } from '../api/entry-filter.ts'
 import type { LedgerEvent } from '../api/results.ts'
 import type { Topic } from '../api/topics.ts'
 import { OperationError } from '../platform/operation-error.ts'
+import { notifyMixed } from './mixed-notice.ts'
 import { clientOf, type Target } from './rpc.ts'
 
 export interface Subscribing {
@@ -64,6 +65,7 @@ async function* untilOverflow(
       endedBy ??= reason
       wake()
     },
+    onMixed: (index) => notifyMixed(target, [index]),
     onStatus({ ready }) {
       if (!leavesStalled || !isObject(ready) || ready.final !== false) return
       endedBy = 'nothing becomes final there'

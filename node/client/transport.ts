@@ -1,6 +1,6 @@
 /** JSON-RPC with one node: HTTP for calls, a WebSocket for events. `rpc.ts` adds checks, retries and failover. */
 import { errorMessage } from '../../src/errors.ts'
-import { isObject, type Json, type JsonObject, object, parseJson } from '../../src/json.ts'
+import { count, isObject, type Json, type JsonObject, object, parseJson } from '../../src/json.ts'
 import type { EntryFilter } from '../api/entry-filter.ts'
 import { RpcError } from '../api/errors.ts'
 import { WAIT_MS_MAX } from '../api/limits.ts'
@@ -55,6 +55,8 @@ export interface SubscribeOptions {
   readonly onEnd?: (reason: string) => void
   /** Receives the node's status, which is its answer to each ping. */
   readonly onStatus?: (status: JsonObject) => void
+  /** Receives the index of each matching entry that is withheld because it is only partly in the token's scope. */
+  readonly onMixed?: (index: number) => void
   /** Ping interval. The client closes the socket if the node sends nothing between two pings. */
   readonly pingMs?: number
 }
@@ -158,7 +160,7 @@ function subscribe(
   options: SubscribeOptions,
   ms: number,
 ): Promise<{ close(): void }> {
-  const { topics, filter, from, onEvent, onEnd, onStatus, pingMs = PING_MS } = options
+  const { topics, filter, from, onEvent, onEnd, onStatus, onMixed, pingMs = PING_MS } = options
   signal?.throwIfAborted()
   const { socket, close } = openWebSocket(`${base.replace(/^http/, 'ws')}/ws`, authorizationBy(token))
   return new Promise((resolve, reject) => {
@@ -202,6 +204,8 @@ function subscribe(
       try {
         const message = answerIn(readJson(String(data)))
         if (message.method === 'subscription') event = object(message.params, 'The notification').event
+        else if (message.method === 'subscription.mixed')
+          onMixed?.(count(object(message.params, 'The notification').index, '"index"'))
         else if (state === 'opening') resultOf(message, 1)
         else if (isObject(message.result)) onStatus?.(message.result)
       } catch (error) {

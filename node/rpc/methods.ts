@@ -274,7 +274,8 @@ export function ledgerMethods(service: LedgerService): readonly Method[] {
       summary:
         'Subscribes to entries, blocks, checkpoints or the progress of the ledger, from now or from a ' +
         'given leaf. Events arrive in order as `subscription` notifications with params {subscription, ' +
-        'event}; see components.schemas.SubscriptionEvent.',
+        'event}; see components.schemas.SubscriptionEvent. A mixed batch that is only partly in the ' +
+        'scope of the caller is announced as `subscription.mixed`, with params {subscription, index}.',
       params: s.SubscribeParams,
       result: s.Subscription,
       errors: [],
@@ -332,8 +333,8 @@ async function query(
     ...(cursor === undefined ? {} : { after: decodeCursor(cursor, order) }),
   }
   const page = await content.query(query, onRead)
-  const { entries, next } = page
-  return next === undefined ? { entries } : { entries, next: encodeCursor(order, next) }
+  const { entries, next, mixed } = page
+  return { entries, ...(next !== undefined && { next: encodeCursor(order, next) }), ...(mixed && { mixed }) }
 }
 
 function publicAnswer(answer: EventAnswer) {

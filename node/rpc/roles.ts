@@ -74,6 +74,8 @@ export function checkScope(role: Role, { sources = ['*'], types = ['*'] }: Parti
   )
 }
 
+export const maySubmit = (role: Role) => (RIGHTS.submit as readonly Role[]).includes(role)
+
 export function hasRight(account: Account, right: Right): boolean {
   const roles: readonly Role[] = RIGHTS[right]
   return roles.includes(account.role) || (right === 'read-all' && isUnlimited(account))
@@ -123,4 +125,9 @@ export function isInScope(entry: JsonObject, scope: Scope): boolean {
   if (!SUBMITTED.includes(String(entry.payloadType))) return true
   const claims: readonly Claim[] = claimsOf(entry)
   return claims.length > 0 && claims.every((claim) => maySpeak(scope, claim))
+}
+
+/** The events of an entry that are in the scope. If it has others too, it is withheld, and the reader is told so. */
+export function claimsInScope(entry: JsonObject, scope: Scope): Claim[] {
+  return claimsOf(entry).filter((claim) => maySpeak(scope, claim))
 }

@@ -173,6 +173,12 @@ export const QueryPage = Type.Object({
         'Cursor of the next page; absent on the last page. A page may have no entries and still have a next one',
     }),
   ),
+  mixed: Optional(
+    Type.Array(Index, {
+      description:
+        'Indexes of entries that may match, and are withheld because they are only partly in the scope of the caller',
+    }),
+  ),
 })
 
 export const ValueParams = params({

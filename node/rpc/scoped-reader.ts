@@ -1,6 +1,7 @@
 /**
  * Reads for callers who may see only some sources and types. An entry outside their scope looks like one that does not
- * exist: to answers, errors, cursors, and the time that a search takes.
+ * exist: to answers, errors, cursors, and the time that a search takes. A mixed entry, which has events both inside and
+ * outside of the scope, is withheld too, but the caller is told of it.
  */
 import { matches } from '../../src/ledger/pattern.ts'
 import { claimsOf } from '../api/entry-filter.ts'
@@ -12,9 +13,10 @@ import {
   type ValuePage,
   type ValueQuery,
 } from '../api/queries.ts'
-import { matchesQuery } from '../api/query-match.ts'
+import { matchesQuery, matchingEvents } from '../api/query-match.ts'
+import type { EntryView } from '../api/results.ts'
 import { type Reader, ServiceError } from '../kernel/service.ts'
-import { isInScope, type Scope } from './roles.ts'
+import { claimsInScope, isInScope, type Scope } from './roles.ts'
 
 type EntryReader = Pick<Reader, 'entry' | 'query' | 'values' | 'bundle'>
 
@@ -27,6 +29,12 @@ export function readerIn(scope: Scope | undefined, reader: EntryReader): EntryRe
       throw error
     })
     if (view && isInScope(view.entry, scope)) return view
+    if (view && claimsInScope(view.entry, scope).length > 0) {
+      const message =
+        'The entry is withheld: it is a mixed batch, and some of its events are outside your scope. Ask for a token ' +
+        'with a wider scope.'
+      throw new ServiceError('not-found', message, { ...by, reason: 'mixed-batch' })
+    }
     throw new ServiceError('not-found', 'There is no such entry among those that you may read.', { ...by })
   }
   return {
@@ -42,8 +50,7 @@ export function readerIn(scope: Scope | undefined, reader: EntryReader): EntryRe
 
 /**
  * A search takes longer if more entries match, and its cursor shows how far it came. So the store only gets a filter that
- * no hidden event passes. Otherwise it returns every entry, and the filter applies here. A hidden batch can still show
- * that it exists: it passes if one of its events is in the scope.
+ * no hidden event passes. Otherwise it returns every entry, and the filter applies here.
  */
 async function queryIn(
   scope: Scope,
@@ -67,9 +74,18 @@ async function queryIn(
   }
   const page = await reader.query({ ...range, ...indexed, limit: QUERY_LIMIT_MAX }, onRead)
   const found = page.entries.filter((view) => isInScope(view.entry, scope) && matchesQuery(view, query))
-  if (found.length <= query.limit) return { ...page, entries: found }
   const entries = found.slice(0, query.limit)
-  return { entries, next: entries.at(-1)!.index! }
+  const last = found.length > entries.length ? entries.at(-1)! : undefined
+  const searched = last ? page.entries.slice(0, page.entries.indexOf(last)) : page.entries
+  const mixed = searched.filter((view) => isMixedMatch(view, scope, query)).map(({ index }) => index!)
+  return { ...page, entries, ...(last && { next: last.index! }), ...(mixed.length > 0 && { mixed }) }
+}
+
+/** Only events in the scope are compared, or a query could probe the others. `text` is ignored: it spans the whole entry. */
+function isMixedMatch({ entry, submitter }: EntryView, scope: Scope, query: EntryQuery): boolean {
+  if (isInScope(entry, scope) || (query.submitter !== undefined && query.submitter !== submitter))
+    return false
+  return matchingEvents(claimsInScope(entry, scope), query).length > 0
 }
 
 /**

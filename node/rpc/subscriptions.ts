@@ -10,7 +10,7 @@ import type { Topic } from '../api/topics.ts'
 import type { FeedItem, FeedKind, FollowOptions, LedgerService, Skipped } from '../kernel/service.ts'
 import type { OnShow } from './content.ts'
 import { Progress } from './progress.ts'
-import { isInScope, type Scope, type Visitor } from './roles.ts'
+import { claimsInScope, isInScope, type Scope, type Visitor } from './roles.ts'
 
 export interface Subscription {
   readonly id: string
@@ -118,7 +118,9 @@ export function createHub(
     cursor ??= endOf(service.view().status)
     void follow({ kinds, signal: stop.signal, ...cursor }, (item) => {
       cursor = after(item, cursor!)
-      if (item.kind !== 'skipped') deliver(item, subscribersOf(item, live))
+      if (item.kind === 'skipped') return
+      deliver(item, subscribersOf(item, live))
+      announceMixed(item, live)
     })
   }
 
@@ -146,6 +148,7 @@ export function createHub(
             if (item.kind === 'entry') await onShow(subscription.visitor(), () => [item.entry.id])
             if (!stop.signal.aborted) deliver(item, [subscription])
           }
+          announceMixed(item, [subscription])
           return subscription.drained(1)
         },
       )
@@ -183,6 +186,22 @@ function subscribersOf(item: FeedItem, live: Iterable<Subscription>): Subscripti
 
 function isVisible(item: FeedItem, { scope }: Subscription): boolean {
   return scope === undefined || item.kind !== 'entry' || isInScope(item.entry.entry, scope)
+}
+
+/**
+ * Tells subscribers of an entry that has events that they want, and others that they may not read. It is a method of its
+ * own, because clients expect an entry in each `subscription` notification of the topic.
+ */
+function announceMixed(item: FeedItem, subscriptions: Iterable<Subscription>): void {
+  if (item.kind !== 'entry') return
+  const { entry, index } = item.entry
+  for (const { id, topics, scope, filter = {}, deliver } of subscriptions) {
+    if (!scope || !topics.includes('entries') || isInScope(entry, scope)) continue
+    if (!matchesFilter(claimsInScope(entry, scope), filter)) continue
+    deliver(
+      JSON.stringify({ jsonrpc: '2.0', method: 'subscription.mixed', params: { subscription: id, index } }),
+    )
+  }
 }
 
 function deliver(item: FeedItem, subscriptions: readonly Subscription[]): void {

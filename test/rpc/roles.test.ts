@@ -250,11 +250,20 @@ describe('a reader who is limited to some sources', () => {
     for (const method of ['entry.get', 'entry.prove', 'sensitive.get']) {
       const absent = await failure(method, unknown)
       assert.equal(absent.code, 'not-found')
-      for (const { id } of [foreign, mixed, unreadable])
-        assert.deepEqual(await failure(method, { id }), absent)
+      for (const { id } of [foreign, unreadable]) assert.deepEqual(await failure(method, { id }), absent)
+      const { code, facts } = await failure(method, { id: mixed.id })
+      assert.deepEqual([code, facts.reason], ['not-found', 'mixed-batch'])
     }
     const proven = server.service.asked.filter(([name]) => name === 'bundle').map(([, id]) => id)
-    assert.ok(!proven.includes(foreign.id))
+    assert.ok(!proven.includes(foreign.id) && !proven.includes(mixed.id))
+  })
+
+  it('is told of a mixed entry on the page that would have it', async () => {
+    const mixedIn = async (params: object) => (await client().call('entry.query', params)).mixed
+    assert.deepEqual(await mixedIn({}), [mixed.index])
+    assert.equal(await mixedIn({ limit: 1 }), undefined)
+    assert.equal(await mixedIn({ source: '//t*' }), undefined)
+    assert.equal(await mixedIn({ submitter: 'other' }), undefined)
   })
 
   it('finds only entries in its scope, by searches that do not depend on the others', async () => {

@@ -26,7 +26,8 @@ export function countMethods(
   const run = async (selection: Selection, collector: Collector, { onRead }: CallContext) => {
     const { size } = kernel.reader.view().status
     await indexer.reach(size)
-    return { size, ...(await search({ index, clock: kernel.clock, onRead }, selection, collector)) }
+    const coverage = await search({ index, clock: kernel.clock, onRead }, selection, collector)
+    return { size, ...coverage, ...(selection.mixed > 0 && { mixed: selection.mixed }) }
   }
   return [
     method({

@@ -114,6 +114,11 @@ const coverage = {
   partial: Type.Boolean({
     description: 'Older events are left out: the range has too many, or the index is rebuilt after pruning',
   }),
+  mixed: Optional(
+    count(
+      'Matching events that the search left out, because their entries are only partly in the scope of the caller',
+    ),
+  ),
 }
 
 const FacetView = Type.Object({

@@ -38,6 +38,8 @@ export class Selection {
   readonly toMs: number
   /** Withheld events in the scope and the range that have the wanted source and type. */
   withheld = 0
+  /** Matching events in the scope that are left out, because their entries also have events outside of it. */
+  mixed = 0
   /** There were too many scan series to follow. */
   isPartial = false
   readonly #filter: EventFilter
@@ -73,29 +75,42 @@ export class Selection {
     const { index, flags } = segment.numbers
     const { withheld } = this.#access
     const isOpen = (row: number) => !withheld!.has(index[row]!)
-    const visible = this.#visible(segment)
-    const openScans = filter.openCritical ? this.#openScans(segment, visible) : undefined
+    const { visible, hidden } = this.#inScope(segment)
+    const isMixed = (row: number) => hidden.has(index[row]!)
+    const openScans = filter.openCritical ? this.#openScans(segment, visible, hidden) : undefined
     const content = EVENT_ATTRIBUTES.filter(
       (name) => !NO_CONTENT.includes(name) && filter[name] !== undefined,
     )
     let rows = this.#inRange(segment, visible)
     for (const name of NO_CONTENT) rows = matching(segment, rows, name, filter[name])
     if (withheld?.size) {
-      this.withheld += keep(rows, (row) => !isOpen(row) && !(flags[row]! & OTHER_SUBJECT)).length
-      if (content.length > 0 || openScans) rows = keep(rows, isOpen)
+      const closed = keep(rows, (row) => !isOpen(row) && !(flags[row]! & OTHER_SUBJECT))
+      const mixed = keep(closed, isMixed).length
+      this.withheld += closed.length - mixed
+      if (content.length > 0 || openScans) {
+        // They may match.
+        this.mixed += mixed
+        rows = keep(rows, isOpen)
+      }
     }
     for (const name of content) rows = matching(segment, rows, name, filter[name])
     if (openScans) rows = keep(rows, (row) => openScans.has(row))
     rows = oncePerStatement(segment, rows)
+    if (hidden.size > 0) {
+      const whole = keep(rows, (row) => !isMixed(row))
+      this.mixed += rows.length - whole.length
+      rows = whole
+    }
     return { rows, open: withheld?.size ? keep(rows, isOpen) : rows }
   }
 
-  /** An entry is in the scope only if all of its events are, as in `isInScope`. */
-  #visible(segment: Segment): Uint16Array {
+  /** The rows in the scope, and the indexes of the entries with a row outside of it, which `isInScope` hides. */
+  #inScope(segment: Segment): { visible: Uint16Array; hidden: ReadonlySet<number> } {
     const all = new Uint16Array(segment.rows)
     for (let row = 0; row < all.length; row++) all[row] = row
     const { scope } = this.#access
-    if (!scope) return all
+    const hidden = new Set<number>()
+    if (!scope) return { visible: all, hidden }
     const allowed = (name: EventAttribute, patterns: readonly string[]) => {
       const { ids, values } = segment.text(name)
       const isAllowed = values.map((value) => patterns.some((pattern) => matches(pattern, value)))
@@ -103,10 +118,10 @@ export class Selection {
     }
     const [hasSource, hasType] = [allowed('source', scope.sources), allowed('type', scope.types)]
     const { index, flags } = segment.numbers
-    const hidden = new Set<number>()
-    for (const row of all)
-      if (!(flags[row]! & IN_EVERY_SCOPE) && !(hasSource(row) && hasType(row))) hidden.add(index[row]!)
-    return keep(all, (row) => !hidden.has(index[row]!))
+    const isVisible = (row: number) =>
+      (flags[row]! & IN_EVERY_SCOPE) !== 0 || (hasSource(row) && hasType(row))
+    for (const row of all) if (!isVisible(row)) hidden.add(index[row]!)
+    return { visible: keep(all, isVisible), hidden }
   }
 
   #inRange(segment: Segment, rows: Uint16Array): Uint16Array {
@@ -117,7 +132,7 @@ export class Selection {
   }
 
   /** The scans that are the last of their series in the ledger, and have critical findings. */
-  #openScans(segment: Segment, visible: Uint16Array): ReadonlySet<number> {
+  #openScans(segment: Segment, visible: Uint16Array, hidden: ReadonlySet<number>): ReadonlySet<number> {
     const { ids, values } = segment.text('series')
     const { index, critical, flags } = segment.numbers
     const none = values.indexOf('')
@@ -128,7 +143,8 @@ export class Selection {
       if (isUnused || this.#series.has(series)) continue
       this.isPartial = this.#series.size === SERIES_MAX
       if (this.isPartial) break
-      this.#series.add(series)
+      // A scan that the reader cannot get replaces none.
+      if (!hidden.has(index[row]!)) this.#series.add(series)
       if (critical[row]! > 0) open.add(row)
     }
     return open

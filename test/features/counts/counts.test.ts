@@ -7,7 +7,7 @@ import { search } from '../../../node/features/counts/search.ts'
 import { Selection } from '../../../node/features/counts/selection.ts'
 import { Tally } from '../../../node/features/counts/tally.ts'
 import { systemClock } from '../../../node/platform/clock.ts'
-import { isInScope } from '../../../node/rpc/roles.ts'
+import { claimsInScope, isInScope } from '../../../node/rpc/roles.ts'
 import { QatError } from '../../../src/errors.ts'
 import { matches } from '../../../src/ledger/pattern.ts'
 import { PAYLOAD_TYPES } from '../../../src/ledger/payload-types.ts'
@@ -141,9 +141,15 @@ describe('the counts of events', () => {
     assert.ok(own.views.length < whole.views.length)
     const [all, only] = [await indexed(whole), await indexed(own)]
     for (const { index, entry } of whole.views) if (!isInScope(entry, SHOP)) all.sensitive.add(index)
+    const withoutMixed = ({ mixed: _, ...rest }) => rest
     for (const params of [EVERYTHING, { openCritical: true }, { ...EVERYTHING, source: '//bank/ci' }])
-      assert.deepEqual(await all.count(params, SHOP), await only.count(params))
-    assert.deepEqual(await all.list({ limit: 9 }, SHOP), await only.list({ limit: 9 }))
+      assert.deepEqual(withoutMixed(await all.count(params, SHOP)), await only.count(params))
+    assert.deepEqual(withoutMixed(await all.list({ limit: 9 }, SHOP)), await only.list({ limit: 9 }))
+    const missed = whole.views.flatMap(({ entry }) =>
+      isInScope(entry, SHOP) ? [] : claimsInScope(entry, SHOP),
+    )
+    assert.ok(missed.length > 0)
+    assert.equal((await all.count(EVERYTHING, SHOP)).mixed, missed.length)
   })
 
   it('tell only source, type and time of a sensitive entry', async () => {

@@ -141,7 +141,7 @@ export function Scanned({ text, search }: Props) {
 }
 
 interface ResultsProps extends Props {
-  readonly counts: Counts
+  readonly counts: Counts & { readonly mixed?: number }
   readonly note: ComponentChildren
   readonly control?: ComponentChildren
   /** The table. */
@@ -149,7 +149,7 @@ interface ResultsProps extends Props {
 }
 
 function Results({ text, search, counts, note, control, children }: ResultsProps) {
-  const { total, withheld, histogram } = counts
+  const { total, withheld, mixed = 0, histogram } = counts
   const series = [...PHASES, ''].map((phase) => ({
     label: phaseLabel(phase),
     colour: phaseColour(phase),
@@ -183,6 +183,12 @@ function Results({ text, search, counts, note, control, children }: ResultsProps
           <p class="muted small">
             {count(withheld, 'sensitive event is', 'sensitive events are')} counted by source, type and time
             only. The table also lists those that match the other filters.
+          </p>
+        )}
+        {mixed > 0 && (
+          <p class="muted small">
+            {count(mixed, 'more event matches', 'more events match')}, in mixed batches with events outside
+            your scope. Ask for a token with a wider scope.
           </p>
         )}
       </Card>
