@@ -7,7 +7,7 @@ import { claimsOf, type EntryFilter, matchesFilter } from './entry-filter.ts'
 import type { EntryQuery } from './queries.ts'
 import type { EntryView } from './results.ts'
 
-type EventQuery = EntryFilter & Pick<EntryQuery, 'eventFrom' | 'eventTo'>
+export type EventQuery = EntryFilter & Pick<EntryQuery, 'eventFrom' | 'eventTo'>
 
 /** The events that match both the filter and the range of event times. */
 export function matchingEvents(claims: readonly Claim[], query: EventQuery): Claim[] {

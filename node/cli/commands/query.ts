@@ -110,13 +110,13 @@ function layoutOf(options: Options): {
   columns: readonly string[]
   cells(view: EntryView): readonly string[]
 } {
-  if (options.eventFrom === undefined && options.eventTo === undefined)
-    return { columns: ENTRY_COLUMNS, cells: entryCells }
   const wanted = { ...filterOf(options), ...eventRangeOf(options) }
+  if (options.eventFrom === undefined && options.eventTo === undefined)
+    return { columns: ENTRY_COLUMNS, cells: (view) => entryCells(view, wanted) }
   return {
     columns: ENTRY_COLUMNS.map(String).toSpliced(1, 0, 'HAPPENED'),
     cells: (view) =>
-      entryCells(view).toSpliced(1, 0, matchingEvents(claimsOf(view.entry), wanted)[0]?.time ?? '-'),
+      entryCells(view, wanted).toSpliced(1, 0, matchingEvents(claimsOf(view.entry), wanted)[0]?.time ?? '-'),
   }
 }
 

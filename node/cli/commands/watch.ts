@@ -2,6 +2,7 @@
 import { type Command, Option } from 'commander'
 import { INDEX_MAX } from '../../../src/limits.ts'
 import type { EntryFilter } from '../../api/entry-filter.ts'
+import { matchingEvents } from '../../api/query-match.ts'
 import type { LedgerEvent } from '../../api/results.ts'
 import { TOPICS, type Topic } from '../../api/topics.ts'
 import { subscription } from '../../client/subscription.ts'
@@ -73,7 +74,7 @@ async function watch(options: Options): Promise<void> {
     for await (const { events } of subscription({ ...options, signal: stop.signal }, wanted)) {
       for (const event of events) {
         if (json) printJson(event)
-        else printText(eventLine(event))
+        else printText(eventLine(event, wanted.filter))
       }
     }
   } catch (error) {
@@ -87,12 +88,14 @@ function again(next: unknown): string {
   return next === undefined ? 'Run the command again.' : `To continue without a gap, add --since ${next}.`
 }
 
-function eventLine(event: LedgerEvent): string {
+function eventLine(event: LedgerEvent, filter: EntryFilter): string {
   switch (event.topic) {
     case 'entries': {
       const { entry, recorded, status, index, id } = event.entry
       const summary = summarizeJson(entry)
-      const what = summary.record?.line ?? claimLines(summary, 1).join(', ')
+      // The line shows the first event, which should be one that was asked for.
+      const claims = [...new Set([...matchingEvents(summary.claims, filter), ...summary.claims])]
+      const what = summary.record?.line ?? claimLines({ claims }, 1).join(', ')
       return printable(`${recorded ?? status}  ${index ?? '-'}  ${what}  ${id}`)
     }
     case 'blocks': {

@@ -8,6 +8,7 @@ import { splitEvents } from '../../../src/ledger/entry-events.ts'
 import { type Claim, readClaims } from '../../../src/ledger/event.ts'
 import { WITH_EVENTS } from '../../../src/ledger/payload-types.ts'
 import { ENTRY_BYTES_MAX } from '../../../src/limits.ts'
+import { type EventQuery, matchingEvents } from '../../api/query-match.ts'
 import type { EntryView, EventPlace } from '../../api/results.ts'
 import { OperationError } from '../../platform/operation-error.ts'
 import { counted, factSheet, printable } from '../../platform/text.ts'
@@ -153,12 +154,12 @@ export function entrySheet(view: EntryView, event?: string, sealed: readonly str
   return `${sheet}\n\n${payloadText(JSON.stringify(summary.payload))}`
 }
 
-/** Columns of a table of entries. For a batch, the cells are those of its first event. */
+/** Columns of a table of entries. For a batch, the cells are those of its first matching event. */
 export const ENTRY_COLUMNS = ['INDEX', 'RECORDED', 'SOURCE', 'TYPE', 'SUBJECT', 'ID'] as const
 
-export function entryCells(view: EntryView): string[] {
+export function entryCells(view: EntryView, query: EventQuery = {}): string[] {
   const { claims, payloadType } = summarizeJson(view.entry)
-  const [claim] = claims
+  const [claim = claims[0]] = matchingEvents(claims, query)
   const more = claims.length > 1 ? ` (+${claims.length - 1})` : ''
   return [
     view.index === undefined ? view.status : String(view.index),
