@@ -101,6 +101,8 @@ export interface Methods {
       readonly entries: EntryView[]
       /** Cursor of the next page; absent on the last page. A page may have no entries and still have a next one */
       readonly next?: string
+      /** Indexes of entries that may match, and are withheld because they are only partly in the scope of the caller */
+      readonly mixed?: number[]
     }
   }
   /** Lists sources or types that occur in the ledger. */
@@ -249,6 +251,8 @@ export interface Methods {
       readonly types?: Readonly<string[]>
       /** RFC 3339. Without it, the token never expires */
       readonly expires?: string
+      /** Its events may share entries with events of other sources and types */
+      readonly mixedBatches?: boolean
     }
     readonly result: {
       readonly name: string
@@ -256,6 +260,8 @@ export interface Methods {
       readonly types?: string[]
       /** RFC 3339. Without it, the token never expires */
       readonly expires?: string
+      /** Its events may share entries with events of other sources and types */
+      readonly mixedBatches?: boolean
       readonly role: 'reader' | 'submitter' | 'auditor' | 'operator' | 'admin'
       /** Methods beyond the role, kept from the first release */
       readonly alsoCalls?: string[]
@@ -273,6 +279,8 @@ export interface Methods {
         readonly types?: string[]
         /** RFC 3339. Without it, the token never expires */
         readonly expires?: string
+        /** Its events may share entries with events of other sources and types */
+        readonly mixedBatches?: boolean
         readonly role: 'reader' | 'submitter' | 'auditor' | 'operator' | 'admin'
         /** Methods beyond the role, kept from the first release */
         readonly alsoCalls?: string[]
@@ -799,6 +807,8 @@ export interface Methods {
       readonly entries: EntryView[]
       /** Cursor of the next page; absent on the last page. A page may have no entries and still have a next one */
       readonly next?: string
+      /** Indexes of entries that may match, and are withheld because they are only partly in the scope of the caller */
+      readonly mixed?: number[]
     }
   }
   /** Gets the decision that names the readers and holders of encrypted fields, with its proof. */
@@ -1078,6 +1088,8 @@ export interface Methods {
       readonly indexed: number
       /** Older events are left out: the range has too many, or the index is rebuilt after pruning */
       readonly partial: boolean
+      /** Matching events that the search left out, because their entries are only partly in the scope of the caller */
+      readonly mixed?: number
     }
   }
   /** Lists the events that event.count counts, with their entries, page by page. */
@@ -1132,6 +1144,8 @@ export interface Methods {
       readonly indexed: number
       /** Older events are left out: the range has too many, or the index is rebuilt after pruning */
       readonly partial: boolean
+      /** Matching events that the search left out, because their entries are only partly in the scope of the caller */
+      readonly mixed?: number
     }
   }
   /** Gets the number and latency of the entries finalized on this node since it started. */

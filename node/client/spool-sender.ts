@@ -174,7 +174,7 @@ export class SpoolSender {
       const { waiting } = record
       const isSigned = 'entry' in waiting || key !== undefined
       const events = isSigned ? EVENTS_PER_CALL_MAX : eventsIn(waiting).length
-      const audiences = new Set(isSigned ? [] : eventsIn(waiting).map(audienceOf))
+      const audiences = new Set(isSigned ? [] : eventsIn(waiting).map((event) => audienceOf(event)))
       const [only] = audiences.size === 1 ? audiences : []
       const size = JSON.stringify(waiting).length
       const isFull = count + events > most || bytes + size > CALL_CHARS_MAX

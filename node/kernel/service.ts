@@ -74,6 +74,8 @@ export interface Principal {
   readonly claims?: string
   readonly sources: readonly string[]
   readonly types: readonly string[]
+  /** Its events may share entries with events of other sources and types: see `audienceOf`. */
+  readonly mixedBatches?: true
 }
 
 /** The kinds of items that the feed yields. */
@@ -127,8 +129,8 @@ export interface Intake {
   signers(envelope: ForeignEnvelope, sender?: Sender): Promise<string[]>
   /**
    * Signs events with the gateway's key for the holder of a token, and submits them. Events with the same source and type
-   * keep their order, and share entries with each other and with those of others that arrive at the same time. Answers for
-   * each event, with its place in its entry, so that one that is refused does not harm the others. Throws ServiceError if the
+   * keep their order, and share entries with each other and with those of others that arrive at the same time, as `audienceOf` allows.
+   * Answers for each event, with its place in its entry, so that one that is refused does not harm the others. Throws ServiceError if the
    * node cannot take all of them now. Repeating them is safe.
    */
   submitEvents(

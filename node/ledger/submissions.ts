@@ -63,6 +63,7 @@ export class Submissions {
       admit: (entry, keep, sender) => this.#admit(entry, keep, sender),
       judge: (event) => lifecycle.replica.judge(event),
       sentBy: (sender) => pool.sentBy(sender),
+      hasPending: () => pool.size > 0,
     })
   }
 
@@ -83,7 +84,7 @@ export class Submissions {
   submitEvent(event: StampedEvent, stage: Stage, timeoutMs: number, sender: Sender): Promise<Submission> {
     const leftMs = this.#countdown(timeoutMs)
     return this.#take(async () => {
-      const seated = this.#batches.add(event, sender, stage === 'pending')
+      const seated = this.#batches.add(event, sender, stage === 'pending', leftMs())
       for (;;) {
         const { seat } = seated
         try {

@@ -22,6 +22,8 @@ export class Access {
   readonly #tokens: TokenStore
   readonly #issued: IssuedTokens
   readonly #openReads: boolean
+  /** By the headers of a request, whose account is asked for several times. Each search hashes the token. */
+  readonly #logins = new WeakMap<object, Login>()
 
   constructor({ tokens, issued, sessions, cookie, openReads }: AccessOptions) {
     this.sessions = sessions
@@ -47,9 +49,14 @@ export class Access {
       const id = this.sessionIn(request)
       return id === undefined ? undefined : this.sessions.find(id)
     }
+    const known = this.#logins.get(request.headers)
+    const login = known?.isValid() ? known : this.#tokens.loginBy(authorization)
+    if (login) {
+      this.#logins.set(request.headers, login)
+      return login.account
+    }
     const bearer = bearerOf(authorization)
     return (
-      this.#tokens.find(authorization) ??
       (bearer === undefined ? undefined : this.sessions.find(bearer)) ??
       this.#issued.find(authorization)?.account
     )

@@ -21,6 +21,9 @@ const shown = {
   sources: Optional(Patterns),
   types: Optional(Patterns),
   expires: Optional(Type.String({ description: 'RFC 3339. Without it, the token never expires' })),
+  mixedBatches: Optional(
+    Type.Boolean({ description: 'Its events may share entries with events of other sources and types' }),
+  ),
 }
 const Role = Type.Enum([...ROLES])
 /** Without the hash. */

@@ -13,7 +13,7 @@ import { ATTRIBUTE_BYTES_MAX, HASH_BYTES } from '../../src/limits.ts'
 import { claimsOfToken } from '../api/reporter.ts'
 import { type Clock, systemClock } from '../platform/clock.ts'
 import { TOKENS_MAX } from './limits.ts'
-import { type Account, checkScope, ROLES } from './roles.ts'
+import { type Account, checkScope, maySubmit, ROLES, type Role } from './roles.ts'
 import type { Login } from './sessions.ts'
 
 export interface TokenRecord extends Account {
@@ -49,14 +49,20 @@ export function isWithoutRole(item: Json): boolean {
 }
 
 /**
- * Reads `[{name, sha256, role, sources, types, expires, alsoCalls}]`; the last four are optional. A record of the first
+ * Reads `[{name, sha256, role, sources, types, expires, alsoCalls, mixedBatches}]`; the last five are optional. A record of the first
  * release is a submitter with the rights that it had. Throws FormatError.
  */
 export function tokensFromJson(value: Json): TokenRecord[] {
   return array(value, 'The list of tokens', 0, TOKENS_MAX).map((item) => {
     const isOld = isWithoutRole(item)
     const required = ['name', 'sha256', ...(isOld ? [] : ['role'])]
-    const record = fields(item, 'A token', required, ['sources', 'types', 'expires', 'alsoCalls'])
+    const record = fields(item, 'A token', required, [
+      'sources',
+      'types',
+      'expires',
+      'alsoCalls',
+      'mixedBatches',
+    ])
     const sha256 = text(record.sha256, '"sha256"', 2 * HASH_BYTES)
     fromHex(sha256, HASH_BYTES)
     const role = isOld ? 'submitter' : oneOf(record.role, '"role"', ROLES)
@@ -68,6 +74,7 @@ export function tokensFromJson(value: Json): TokenRecord[] {
     if (expires !== undefined && !isTimestamp(expires)) {
       throw new FormatError('bad-field', '"expires" must be an RFC 3339 time such as 2027-01-31T12:00:00Z.')
     }
+    const mixes = readMixedBatches(record.mixedBatches, role)
     const listed = array(record.alsoCalls ?? [], '"alsoCalls"', 0, 1)
     for (const method of listed) oneOf(method, '"alsoCalls"', [DISTURB])
     const disturbs = listed.length > 0 || (isOld && types?.some((pattern) => matches(pattern, DISTURB)))
@@ -78,9 +85,20 @@ export function tokensFromJson(value: Json): TokenRecord[] {
       sources: sources ?? ['*'],
       types: types ?? ['*'],
       ...(expires !== undefined && { expires }),
+      ...(mixes && { mixedBatches: true }),
       ...(disturbs && { alsoCalls: [DISTURB] }),
     }
   })
+}
+
+function readMixedBatches(value: Json | undefined, role: Role): boolean {
+  if (value === undefined || value === false) return false
+  if (value !== true) throw new FormatError('bad-field', '"mixedBatches" must be true or false.')
+  if (maySubmit(role)) return true
+  throw new FormatError(
+    'bad-field',
+    `The role ${role} cannot submit events: mixed batches are for submitter and admin.`,
+  )
 }
 
 /** Throws FormatError if two records share a hash, since their token would be ambiguous. */
@@ -104,21 +122,26 @@ export function createTokenStore(
       timer = setTimeout(change, Math.min(next - now, TIMER_MS_MAX)).unref()
   }
 
-  function search(hash: Uint8Array | undefined): Account | undefined {
+  function search(hash: Uint8Array | undefined): Known | undefined {
     if (hash === undefined) return undefined
     let found: Known | undefined
     // Compares all hashes, so that the time taken reveals nothing about the list.
     for (const record of known) if (timingSafeEqual(record.hash, hash)) found = record
-    return found && found.endMs > clock.now() ? found.account : undefined
+    return found && found.endMs > clock.now() ? found : undefined
   }
 
   awaitExpiry()
   return {
-    find: (header) => search(hashOf(header)),
+    find: (header) => search(hashOf(header))?.account,
     loginBy(header) {
       const hash = hashOf(header)
-      const account = search(hash)
-      return account && { account, isValid: () => isDeepStrictEqual(search(hash), account) }
+      const found = search(hash)
+      if (!found) return undefined
+      const { account, endMs } = found
+      const list = known
+      const isValid = () =>
+        list === known ? endMs > clock.now() : isDeepStrictEqual(search(hash)?.account, account)
+      return { account, isValid }
     },
     replace(records) {
       known = readRecords(records)

@@ -5,7 +5,7 @@
 import { utf8 } from '../bytes.ts'
 import type { JsonObject } from '../json.ts'
 import { BATCH_EVENTS_MAX, BATCH_PAYLOAD_BYTES_MAX } from '../limits.ts'
-import { audienceOf } from './audience.ts'
+import { audienceOf, type BatchingSender } from './audience.ts'
 
 /** Space for attributes that are added to an event: ledger, time, sender and place in the spool. */
 export const FILLED_IN_BYTES = 700
@@ -35,13 +35,17 @@ export class Batch<T> {
 /**
  * The events of each entry, with room for the attributes that are filled in later. Events with the same source and type
  * keep their order, and share entries even if others are between them. The same list gives the same entries.
+ * @param senderOf if some senders may allow mixed batches
  */
-export function inBatches<T extends JsonObject>(events: readonly T[]): T[][] {
+export function inBatches<T extends JsonObject>(
+  events: readonly T[],
+  senderOf?: (event: T) => BatchingSender,
+): T[][] {
   const batches: Batch<T>[] = []
   /** The last batch of each audience. */
   const open = new Map<string, Batch<T>>()
   for (const event of events) {
-    const audience = audienceOf(event)
+    const audience = audienceOf(event, senderOf?.(event))
     const bytes = utf8(JSON.stringify(event)).length + FILLED_IN_BYTES
     if (open.get(audience)?.add(event, event.id, bytes)) continue
     const batch = new Batch<T>()

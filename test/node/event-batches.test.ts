@@ -10,13 +10,14 @@ import { ArchiveError } from '../../node/store/archive/archive-error.ts'
 import type { Signer } from '../../src/crypto/suite.ts'
 import type { Entry } from '../../src/ledger/entry.ts'
 import { blankSigner, EVENT, LEDGER, submitterSigner, TIME } from '../ledger/fixture.ts'
+import { ManualClock } from '../support/manual-clock.ts'
 
 const SIGNER = blankSigner(submitterSigner)
 const ALL = { sources: ['*'], types: ['*'] }
 const sender = (name: string): Sender => ({ name, known: true })
 
 /** A ledger that records what it admits at once, and a signer that waits for `sign`. */
-function gateway(sent: Record<string, number> = {}) {
+function gateway(sent: Record<string, number> = {}, ports = {}) {
   const entries: Entry[] = []
   /** Entries that cannot be read. */
   const archived = new Set<Entry>()
@@ -54,6 +55,8 @@ function gateway(sent: Record<string, number> = {}) {
       return { outcome: 'admitted' }
     },
     sentBy: (name) => sent[name] ?? 0,
+    hasPending: () => false,
+    ...ports,
   })
   return {
     batches,
@@ -62,11 +65,17 @@ function gateway(sent: Record<string, number> = {}) {
     senders,
     /** Signatures that are under way. */
     waiting,
-    add: (event: object, from = 'ci', how: Partial<Sender> = {}) =>
+    add: (
+      event: object,
+      from = 'ci',
+      how: Partial<Sender> = {},
+      { keep = false, timeoutMs = 10_000, ...principal } = {},
+    ) =>
       batches.add(
-        stampEvent({ ...EVENT, ...event }, { name: from, ...ALL }, LEDGER, TIME),
+        stampEvent({ ...EVENT, ...event }, { name: from, ...ALL, ...principal }, LEDGER, TIME),
         { ...sender(from), ...how },
-        false,
+        keep,
+        timeoutMs,
       ),
     /** Lets all signatures happen. */
     async sign() {
@@ -109,6 +118,52 @@ describe('events for the gateway', () => {
     await sign()
     assert.deepEqual(idsIn(entries).sort(), ['1', '2 3 4', '5'])
     assert.deepEqual(await Promise.all([...events, other].map(placeOf)), ['1/1', '1/3', '2/3', '3/3', '1/1'])
+  })
+
+  it('are mixed only with those of senders that allow it and have the same scope', async () => {
+    const { add, sign, entries } = gateway()
+    const mixing = { mixedBatches: true }
+    add({ id: '1' }, 'a', {}, mixing)
+    add({ id: '2', type: 'other.type' }, 'b', {}, mixing)
+    add({ id: '3', source: '/other' }, 'a', {}, mixing)
+    add({ id: 'same-type' }, 'c')
+    add({ id: 'other-type', type: 'other.type' }, 'c')
+    add({ id: 'other-scope' }, 'd', {}, { ...mixing, types: [EVENT.type] })
+    add({ id: 'own-type', type: 'dev.quantum-audit-trail.example' }, 'a', {}, mixing)
+    await sign()
+    assert.deepEqual(idsIn(entries).sort(), ['1 2 3', 'other-scope', 'other-type', 'own-type', 'same-type'])
+  })
+
+  it('wait for each other while ordering is slow, but not on an idle ledger or for long', async () => {
+    const clock = new ManualClock()
+    let isLoaded = false
+    const { elapsed, after } = clock
+    const ports = { clock: { elapsed, after, soon: systemClock.soon }, hasPending: () => isLoaded }
+    const { add, sign, entries, batches } = gateway({}, ports)
+    const signedAfter = async (ms: number) => {
+      await sign()
+      await clock.pass(ms)
+      await sign()
+      return idsIn(entries).at(-1)
+    }
+    add({ id: 'slow' })
+    await signedAfter(300)
+    batches.recorded(entries[0].id)
+    add({ id: 'idle' })
+    assert.equal(await signedAfter(10), 'idle')
+    isLoaded = true
+    add({ id: '1' })
+    assert.equal(await signedAfter(99), 'idle')
+    add({ id: '2' })
+    assert.equal(await signedAfter(1), '1 2')
+    add({ id: 'pending' }, 'ci', {}, { keep: true })
+    assert.equal(await signedAfter(10), 'pending')
+    add({ id: 'hasty' }, 'ci', {}, { timeoutMs: 30 })
+    assert.equal(await signedAfter(10), 'hasty')
+    await signedAfter(60_000)
+    batches.recorded(entries.at(-1).id)
+    add({ id: 'after an outage' })
+    assert.equal(await signedAfter(1_000), 'after an outage')
   })
 
   it('get their own verdicts if the ledger has some of them, and the others are recorded in order', async () => {

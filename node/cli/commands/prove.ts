@@ -4,6 +4,7 @@ import { type Command, InvalidArgumentError } from 'commander'
 import { fromUtf8, utf8 } from '../../../src/bytes.ts'
 import { rememberingSuite } from '../../../src/crypto/remember.ts'
 import { object } from '../../../src/json.ts'
+import { isMixed } from '../../../src/ledger/audience.ts'
 import { BUNDLE_FILES, type Bundle } from '../../../src/light/bundle.ts'
 import { SET_FILE } from '../../../src/light/handed-proof.ts'
 import { policySequence } from '../../../src/light/next-policy.ts'
@@ -82,6 +83,8 @@ a quorum of retired keys can forge a proof with an old date. To outlive them:
 
 const NOT_COMPLETE =
   'The proof does not show that no other entry matches: the node can leave entries out. --complete proves that.'
+const MIXED =
+  'The proof contains a mixed batch, and discloses all of its events, which have several sources or types. Check them before you pass it on.'
 const DISCLOSED = `To show that nothing is missing, the proof names a few sources, types and
 submitters that sort next to the requested ones, and hashes of subjects.`
 const EARLIER_VALIDATORS = `Nothing was recorded since the last membership change, so the proof is signed by
@@ -168,6 +171,7 @@ async function prove(spelled: readonly string[], options: Options): Promise<void
   const { proven } = leaves.at(-1)!
   const isSingle = ids.length === 1 && !complete
   if (complete) for (const warning of completeWarnings(complete, request)) printWarning(warning)
+  else if (leaves.some(({ proven }) => isMixed(proven.claims))) printWarning(MIXED)
   if (isRenewed) process.stderr.write(`${EARLIER_VALIDATORS}\n`)
   if (options.json) {
     printJson({

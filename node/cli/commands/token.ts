@@ -29,6 +29,7 @@ interface AddOptions extends Options {
   readonly sources?: readonly string[]
   readonly types?: readonly string[]
   readonly expires?: number
+  readonly mixedBatches?: true
 }
 
 const EXAMPLES = `
@@ -58,6 +59,10 @@ Roles:
 
 --sources and --types limit what a reader or submitter can read and submit; *
 matches any text. The holder can still verify everything that it can read.
+
+--mixed-batches saves signatures and disk space if events have many sources and
+types. An entry is read, proved and pruned as a whole: a reader with a narrower
+scope cannot get it, and its proof discloses all of its events.
 `
 
 export function addTokenCommand(program: Command): void {
@@ -80,6 +85,7 @@ export function addTokenCommand(program: Command): void {
     .option('--sources <pattern...>', 'only these sources')
     .option('--types <pattern...>', 'only these types')
     .option('--expires <time>', 'expiry time, or a duration such as 12h or 90d (default: never)', expiryMs)
+    .option('--mixed-batches', 'let its events of different sources and types share entries')
     .action(async (name: string, _options, self: Command) => add(name, self.optsWithGlobals<AddOptions>()))
   subcommand('list', 'list the tokens', '\nExamples:\n  qat auth token list --dir ledger/alpha\n').action(
     async (_options, self: Command) => list(self.optsWithGlobals<Options>()),
@@ -93,7 +99,7 @@ export function addTokenCommand(program: Command): void {
 }
 
 async function add(name: string, options: AddOptions): Promise<void> {
-  const { dir, role, sources, types, expires, json } = options
+  const { dir, role, sources, types, expires, mixedBatches, json } = options
   const token = `qat_${randomBytes(32).toString('base64url')}`
   const given = {
     name,
@@ -103,6 +109,7 @@ async function add(name: string, options: AddOptions): Promise<void> {
     ...(sources && { sources }),
     ...(types && { types }),
     ...(expires !== undefined && { expires: formatInstant(expires) }),
+    ...(mixedBatches && { mixedBatches }),
   } as unknown as Record<string, Json>
   const [record] = tokensFromJson([given])
   if (dir === undefined) await ask(options, 'token.add', given)
@@ -127,16 +134,17 @@ async function list(options: Options): Promise<void> {
       : (await readTokens(join(options.dir, FILES.tokens))).map(viewOf)
   if (options.json) return printJson({ tokens })
   const patterns = (value: unknown) => (Array.isArray(value) ? value.join(' ') : '*')
-  const rows = tokens.map(({ name, role, sources, types, expires }) => [
+  const hasMixed = tokens.some(({ mixedBatches }) => mixedBatches)
+  const rows = tokens.map(({ name, role, sources, types, expires, mixedBatches }) => [
     String(name),
     String(role),
     patterns(sources),
     patterns(types),
     String(expires ?? 'never'),
+    ...(hasMixed ? [mixedBatches ? 'mixed' : 'separate'] : []),
   ])
-  printText(
-    rows.length === 0 ? 'There are no tokens.' : table(['NAME', 'ROLE', 'SOURCES', 'TYPES', 'END'], rows),
-  )
+  const columns = ['NAME', 'ROLE', 'SOURCES', 'TYPES', 'END', ...(hasMixed ? ['BATCHES'] : [])]
+  printText(rows.length === 0 ? 'There are no tokens.' : table(columns, rows))
 }
 
 async function revoke(name: string, options: Options & { readonly force?: true }): Promise<void> {

@@ -1,43 +1,65 @@
 /** Events that wait for the gateway's signature, and which of them share an entry. Pure. */
-import { audienceOf } from '../../../src/ledger/audience.ts'
 import { Batch } from '../../../src/ledger/batches.ts'
 import type { Claim } from '../../../src/ledger/event.ts'
 
 export interface WaitingEvent {
-  readonly claim: Pick<Claim, 'source' | 'type' | 'id'>
+  readonly claim: Pick<Claim, 'id'>
+  /** Equal for events that may share an entry: see `audienceOf`. */
+  readonly audience: string
   /** Length of its JSON text. */
   readonly bytes: number
+  /** Until then it waits for other events, unless its entry is full. */
+  readonly dueMs: number
+}
+
+interface Line<Event> {
+  /** The oldest first. Only the last one takes more events. */
+  readonly batches: Batch<Event>[]
+  /** Of the most urgent event in the last batch. */
+  dueMs: number
 }
 
 export class BatchQueue<Event extends WaitingEvent> {
-  /** By audience, the oldest batch first. An audience that had its turn goes to the end. */
-  readonly #waiting = new Map<string, Batch<Event>[]>()
+  /** By audience. An audience that had its turn goes to the end. */
+  readonly #waiting = new Map<string, Line<Event>>()
 
   add(event: Event): void {
-    const audience = audienceOf(event.claim)
-    const { claim, bytes } = event
-    const batches = this.#waiting.get(audience) ?? []
-    this.#waiting.set(audience, batches)
-    if (batches.at(-1)?.add(event, claim.id, bytes)) return
+    const { audience, claim, bytes, dueMs } = event
+    const line = this.#waiting.get(audience) ?? { batches: [], dueMs }
+    this.#waiting.set(audience, line)
+    if (line.batches.at(-1)?.add(event, claim.id, bytes)) {
+      line.dueMs = Math.min(line.dueMs, dueMs)
+      return
+    }
     const batch = new Batch<Event>()
     batch.add(event, claim.id, bytes)
-    batches.push(batch)
+    line.batches.push(batch)
+    line.dueMs = dueMs
   }
 
   /**
-   * Takes the events of the next entry, in the order in which they came. Returns undefined if nothing waits.
+   * Takes the events of the next entry, in the order in which they came. Returns undefined if none is due.
    * @param mustWait whether an earlier entry for this audience is under way, and must come first
    */
   next(
+    nowMs: number,
     mustWait: (audience: string, events: readonly Event[]) => boolean,
   ): { audience: string; events: Event[] } | undefined {
-    for (const [audience, batches] of this.#waiting) {
-      if (mustWait(audience, batches[0]!.events)) continue
+    for (const [audience, line] of this.#waiting) {
+      const { batches, dueMs } = line
+      if ((batches.length === 1 && dueMs > nowMs) || mustWait(audience, batches[0]!.events)) continue
       const { events } = batches.shift()!
       this.#waiting.delete(audience)
-      if (batches.length > 0) this.#waiting.set(audience, batches)
+      if (batches.length > 0) this.#waiting.set(audience, line)
       return { audience, events }
     }
     return undefined
+  }
+
+  /** The next time after `nowMs` at which an entry becomes due; infinite if there is none. */
+  dueAfter(nowMs: number): number {
+    let soonest = Number.POSITIVE_INFINITY
+    for (const { dueMs } of this.#waiting.values()) if (dueMs > nowMs && dueMs < soonest) soonest = dueMs
+    return soonest
   }
 }

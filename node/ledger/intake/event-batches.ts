@@ -1,6 +1,7 @@
 /**
- * The gateway signs events that arrive at the same time as one entry. It signs an event that comes alone at once. Events
- * that come while a signature is under way, or soon after it began, share the next one.
+ * The gateway signs events that arrive at the same time as one entry. While the ledger is idle, it signs an event at once.
+ * Events that come while a signature is under way, or soon after it began, share the next one. While other entries wait to
+ * be ordered, an event also waits for the batch window.
  *
  * If the ledger cannot take an entry because of some of its events, each of these gets its own verdict, and the others go
  * into another entry.
@@ -15,6 +16,7 @@ import { FairQueue, type FairQueueLimits } from '../../platform/fair-queue.ts'
 import { isArchiveError } from '../../store/archive/archive-error.ts'
 import { overloaded } from './admission.ts'
 import { BatchQueue } from './batch-queue.ts'
+import { BatchWindow } from './batch-window.ts'
 import { draftEntry, type StampedEvent, signBatch } from './gateway.ts'
 import { type EntryVerdict, isRejection, type Rejection } from './verdict.ts'
 
@@ -41,6 +43,8 @@ export interface EventBatchesPorts {
   readonly judge: (event: Entry) => Promise<Rejection | undefined>
   /** The number of entries that a sender has in the pool. */
   readonly sentBy: (sender: string) => number
+  /** Whether entries wait to be ordered. */
+  readonly hasPending: () => boolean
 }
 
 /** An entry that the gateway has signed. `admission` settles once the entry has been checked. */
@@ -60,12 +64,14 @@ class Waiting implements SeatedEvent {
   readonly sender: Sender
   readonly keep: boolean
   readonly bytes: number
+  readonly dueMs: number
   seat!: Promise<Seat | Rejection>
   sit!: (seat: Seat | Rejection) => void
   fail!: (error: unknown) => void
 
-  constructor(stamped: StampedEvent, sender: Sender, keep: boolean) {
+  constructor(stamped: StampedEvent, sender: Sender, keep: boolean, dueMs: number) {
     this.stamped = stamped
+    this.dueMs = dueMs
     this.sender = sender
     this.keep = keep
     this.bytes = Buffer.byteLength(stamped.text)
@@ -74,6 +80,10 @@ class Waiting implements SeatedEvent {
 
   get claim() {
     return this.stamped.claim
+  }
+
+  get audience() {
+    return this.stamped.audience
   }
 
   /** Waits for another seat. */
@@ -90,6 +100,9 @@ export class EventBatches {
   readonly #keyid: string
   readonly #turns = new FairQueue(overloaded, LIMITS)
   readonly #queue = new BatchQueue<Waiting>()
+  readonly #window = new BatchWindow()
+  /** The timer for the next entry that becomes due. */
+  #alarm: { readonly atMs: number; readonly cancel: () => void } | undefined
   /** Entries that are being signed or checked. */
   #running = 0
   #isSigningSoon = false
@@ -106,9 +119,15 @@ export class EventBatches {
     this.#keyid = keyId(ports.gateway.publicKey)
   }
 
-  /** @param keep whether the sender will be told that the event is pending */
-  add(event: StampedEvent, sender: Sender, keep: boolean): SeatedEvent {
-    const waiting = new Waiting(event, sender, keep)
+  /**
+   * @param keep whether the sender will be told that the event is pending, and so does not wait for its ordering
+   * @param timeoutMs how long the sender waits
+   */
+  add(event: StampedEvent, sender: Sender, keep: boolean, timeoutMs: number): SeatedEvent {
+    const { clock, hasPending } = this.#ports
+    const isIdle = this.#running === 0 && !hasPending()
+    const windowMs = keep || isIdle ? 0 : this.#window.msFor(timeoutMs)
+    const waiting = new Waiting(event, sender, keep, clock.elapsed() + windowMs)
     const { name, connection: part, known } = sender
     const source = { name, known, ...(part !== undefined && { part }) }
     this.#turns.run(source, waiting.bytes, () => this.#join(waiting)).catch(waiting.fail)
@@ -117,6 +136,7 @@ export class EventBatches {
 
   /** An entry is in a block now. */
   recorded(id: string): void {
+    this.#window.ordered(id, this.#ports.clock.elapsed())
     this.#shared.delete(id)
   }
 
@@ -151,9 +171,17 @@ export class EventBatches {
   }
 
   #signNext(): void {
+    const { clock } = this.#ports
     while (this.#running < ENTRIES_AT_ONCE) {
-      const next = this.#queue.next((audience, events) => this.#busy.has(audience) && areOrdered(events))
-      if (!next) return
+      const nowMs = clock.elapsed()
+      const next = this.#queue.next(
+        nowMs,
+        (audience, events) => this.#busy.has(audience) && areOrdered(events),
+      )
+      if (!next) {
+        this.#setAlarm(nowMs)
+        return
+      }
       const { audience, events } = next
       this.#running++
       if (!areOrdered(events)) {
@@ -164,8 +192,7 @@ export class EventBatches {
         continue
       }
       this.#busy.add(audience)
-      const { clock } = this.#ports
-      const endMs = clock.elapsed() + GATHER_MS
+      const endMs = nowMs + GATHER_MS
       const end = () => {
         this.#busy.delete(audience)
         this.#signNext()
@@ -180,6 +207,17 @@ export class EventBatches {
     }
   }
 
+  #setAlarm(nowMs: number): void {
+    const atMs = this.#queue.dueAfter(nowMs)
+    if (atMs >= (this.#alarm?.atMs ?? Number.POSITIVE_INFINITY)) return
+    this.#alarm?.cancel()
+    const cancel = this.#ports.clock.after(Math.ceil(atMs - nowMs), () => {
+      this.#alarm = undefined
+      this.#signNext()
+    })
+    this.#alarm = { atMs, cancel }
+  }
+
   /** Signs the events as one entry and has it checked. Never rejects: each event learns what has happened. */
   async #record(events: readonly Waiting[]): Promise<void> {
     if (events.length === 0) return
@@ -188,6 +226,7 @@ export class EventBatches {
         events.map(({ stamped }) => stamped),
         this.#ports.gateway,
       )
+      this.#window.signed(entry.id, this.#ports.clock.elapsed())
       const { promise: admission, resolve } = Promise.withResolvers<EntryVerdict>()
       for (const [i, event] of events.entries()) {
         event.sit({ id: entry.id, position: i + 1, of: events.length, admission })

@@ -8,6 +8,7 @@ import { utf8 } from '../../../src/bytes.ts'
 import type { Signer } from '../../../src/crypto/suite.ts'
 import { FormatError, type QatError, RefusedError } from '../../../src/errors.ts'
 import { formatInstant, isDeeper, type JsonObject } from '../../../src/json.ts'
+import { audienceOf } from '../../../src/ledger/audience.ts'
 import { checkPermission } from '../../../src/ledger/chain.ts'
 import { type Entry, eventName, signEntry } from '../../../src/ledger/entry.ts'
 import { decodeExactEvents } from '../../../src/ledger/entry-events.ts'
@@ -29,6 +30,8 @@ export interface StampedEvent {
   /** Its JSON text, with the numbers as they were spelled. */
   readonly text: string
   readonly claim: Claim
+  /** Equal for events that may share an entry. */
+  readonly audience: string
 }
 
 /** Signs one event, or several as one batch entry. */
@@ -66,7 +69,7 @@ export function stampEvent(
   checkPermission(principal, [claim], ledger)
   // Admission would refuse the whole entry, with the events of other clients.
   if (claim.type === EPOCH_REQUEST_TYPE) throw reservedForNodes()
-  return { text: JSON.stringify(complete), claim }
+  return { text: JSON.stringify(complete), claim, audience: audienceOf(claim, principal) }
 }
 
 /** The event as an entry by itself, without a signature. Enough to judge it. */

@@ -40,6 +40,7 @@ export interface ForwarderOptions {
 
 /** An event that waits for the disk. */
 interface Waiting {
+  readonly sender: Principal
   readonly event: JsonObject
   /** What the entry says about the sender. */
   readonly auth: JsonObject
@@ -112,14 +113,14 @@ export class Forwarder {
     const { name, claims } = principal
     const auth = { authtype: 'api_key', authid: name, ...(claims !== undefined && { authclaims: claims }) }
     const { promise, resolve, reject } = Promise.withResolvers<Written>()
-    this.#waiting.push({ event: draftEvent(sent), auth, resolve, reject })
+    this.#waiting.push({ event: draftEvent(sent), auth, sender: principal, resolve, reject })
     return promise
   }
 
   /** Events that came during the last write share entries. */
   async #writeAll(): Promise<void> {
     const waiting = new Map(this.#waiting.splice(0).map((each) => [fillIn(each.event, each.auth), each]))
-    for (const events of inBatches([...waiting.keys()])) {
+    for (const events of inBatches([...waiting.keys()], (event) => waiting.get(event)!.sender)) {
       await this.#write(events.map((event) => waiting.get(event)!))
     }
   }

@@ -82,6 +82,12 @@ export const WebhooksConfig = Type.Object(
             entra: Type.Optional(EntraConfig),
             google: Type.Optional(GoogleConfig),
             source: text('Pattern of the event sources that the sender may use'),
+            mixedBatches: Type.Optional(
+              Type.Boolean({
+                default: false,
+                description: 'Let its events of different sources and types share entries',
+              }),
+            ),
             fields: Type.Optional(
               Type.Array(
                 Type.String({ pattern: '^[A-Za-z0-9-]\\w*(\\.[A-Za-z0-9-]\\w*)*$', maxLength: 256 }),
@@ -161,7 +167,18 @@ export async function openHooks(
   return Promise.all(
     hooks.map(
       async (
-        { name, connector, secrets = [], entra, google, source, fields = [], redeliver, findings },
+        {
+          name,
+          connector,
+          secrets = [],
+          entra,
+          google,
+          source,
+          mixedBatches,
+          fields = [],
+          redeliver,
+          findings,
+        },
         i,
       ) => {
         const refuse = (why: string) =>
@@ -226,6 +243,7 @@ export async function openHooks(
           secrets: own,
           source,
           fields,
+          ...(mixedBatches && { mixedBatches }),
           // Loaded only by nodes that need it.
           ...(entra && { tokens: (await import('./delivery/tokens.ts')).entraTokens(entra) }),
           ...(google && { tokens: (await import('./delivery/tokens.ts')).googleTokens(google) }),

@@ -24,6 +24,7 @@ export interface Hook {
   /** Pattern of the sources for which the sender may speak. */
   readonly source: string
   readonly fields: readonly string[]
+  readonly mixedBatches?: true
   /** Where GitHub repeats deliveries. */
   readonly redeliver?: ApiAccess
   /** Where SonarQube tells the findings of an analysis. */
@@ -80,7 +81,14 @@ export function* receiveInSteps(
   // The sender has written the event, and could name anybody in it.
   const claims = { ...verified, ...(isVerbatim && { verbatim: true }) }
   const name = `webhook/${hook.name}`
-  const sender = { name, claims: JSON.stringify(claims), sources: [hook.source], types: ['*'] }
+  const { source, mixedBatches } = hook
+  const sender = {
+    name,
+    claims: JSON.stringify(claims),
+    sources: [source],
+    types: ['*'],
+    ...(mixedBatches && { mixedBatches }),
+  }
   return { events, faults, sender, ...(isVerbatim && { isVerbatim }), ...(mayRefuse && { mayRefuse }) }
 }
 

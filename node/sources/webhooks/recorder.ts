@@ -1,9 +1,10 @@
 /**
  * Hands the deliveries in the inbox to the ledger, those of one source in the order in which they came. Events of one source
- * and type share entries. So the more of them wait, the fewer entries they need.
+ * and type share entries, and with mixed batches all events of a webhook. So the more of them wait, the fewer entries they need.
  */
 import { errorCode, errorMessage } from '../../../src/errors.ts'
 import type { JsonObject } from '../../../src/json.ts'
+import { audienceOf } from '../../../src/ledger/audience.ts'
 import { type Answer, type Decision, type WritePolicy, writeAll } from '../../api/write-loop.ts'
 import type { Kernel } from '../../kernel/kernel.ts'
 import { Backoff } from '../../platform/backoff.ts'
@@ -238,7 +239,7 @@ function factsOf({ delivery, event }: Item, error: unknown) {
   return { from: delivery.sender.name, code: errorCode(error), error: errorMessage(error), event: event.id }
 }
 
-/** For each source: runs of deliveries that may share entries. A delivery with several events is a run by itself. */
+/** For each source: runs of deliveries that may share entries. */
 function runsOf(deliveries: readonly Kept[]): Iterable<readonly (readonly Kept[])[]> {
   const sources = new Map<unknown, Kept[][]>()
   for (const delivery of deliveries) {
@@ -246,12 +247,15 @@ function runsOf(deliveries: readonly Kept[]): Iterable<readonly (readonly Kept[]
     const runs = sources.get(source) ?? []
     sources.set(source, runs)
     const last = runs.at(-1)
-    if (last && typeOf(last[0]!) === typeOf(delivery)) last.push(delivery)
+    if (last && runKey(last[0]!) === runKey(delivery)) last.push(delivery)
     else runs.push([delivery])
   }
   return sources.values()
 }
 
-function typeOf({ events, number }: Kept): unknown {
-  return events.length > 1 ? number : events[0]!.type
+/** A delivery with several events is a run by itself, unless they all go into mixed batches. */
+function runKey({ events, number, sender }: Kept): unknown {
+  if (events.length > 1 && !sender.mixedBatches) return number
+  const [only, ...others] = new Set(events.map((event) => audienceOf(event, sender)))
+  return others.length > 0 ? number : only
 }
