@@ -19,6 +19,9 @@ const AIMS: readonly Aim[] = [
   ['signed entries ÷ Tessera at its best', 'none', 'entriesPerS', 'tesseraPerS', 'entriesToTessera'],
   ['events in batches of 32 ÷ Tessera at its best', '≥ 2', 'eventsPerS32', 'tesseraPerS', 'batchesToTessera'],
   ['final p99 ÷ Tessera at its best', 'none', 'finalP99Ms', 'tesseraP99Ms', 'finalP99ToTessera'],
+  ['events by token, many sources and types ÷ signed entries', 'none', 'gatewayVariedPerS', 'entriesPerS', 'gatewayVariedToEntries'],
+  ['the same with mixed batches ÷ signed entries', 'none', 'gatewayMixedPerS', 'entriesPerS', 'gatewayMixedToEntries'],
+  ['events by token, one an entry ÷ signed entries', 'none', 'gatewayApartPerS', 'entriesPerS', 'gatewayApartToEntries'],
   ['WebAssembly ÷ node:crypto, known key', '≥ 3.5', 'wasmKnownKeyPerS', 'opensslCorePerS', 'wasmKnownKeyToOpenssl'],
   ['WebAssembly ÷ node:crypto, new key', '≥ 1.2', 'wasmNewKeyPerS', 'opensslCorePerS', 'wasmNewKeyToOpenssl'],
   ['CPU of a message on a link, µs', '≤ 45', 'linkMessageCpuUs'],
@@ -26,16 +29,31 @@ const AIMS: readonly Aim[] = [
   ['throughput of a link ÷ plain Noise', '≥ 1', 'linkMiBPerS', 'noiseMiBPerS', 'linkShareOfNoise'],
   ['proof under load, p50 ms', '≤ 1', 'loadedProveP50Ms'],
   ['proof under load, p99 ms', '≤ 5', 'loadedProveP99Ms'],
+  ['throughput with open pages ÷ without', 'none', 'shareWithPages'],
   ['a proof verified in Chromium by WebCrypto, ms', '≤ 5', 'browserWebCryptoMs'],
   ['a proof verified in Chromium by WebAssembly, ms', '≤ 5', 'browserWasmMs'],
   ['CPU to import the client, over bare Node, ms', '≤ 60', 'clientImportCpuMs'],
   ['peak memory of a node, MiB', '≤ 250', 'rssMaxMiB'],
+  ['memory of an overloaded node, MiB', '≤ 250', 'overloadRssMaxMiB'],
   ['delay of the event loop under load, p99 ms', '≤ 30', 'loopDelayP99Ms'],
   ['disk bytes for an entry, all nodes', '≤ 25,000', 'diskBytesPerEntry'],
   ['memory of an idle node, MiB', '≤ 60', 'idleRssMiB'],
   ['CPU of an idle node, % of a core', '≤ 2', 'idleCpuPercent'],
   ['new leaves of an idle ledger', '0', 'idleNewLeaves'],
 ]
+
+/** The next step towards the aim, by the name of the ratio or figure. */
+const TARGETS: Readonly<Record<string, string>> = {
+  entriesToCometbft: '≥ 0.6',
+  batchesToTessera: '≥ 1',
+  gatewayVariedToEntries: '≥ 0.6',
+  gatewayMixedToEntries: '≥ 2',
+  finalP99ToCometbft: '≤ 1.2',
+  loadedProveP99Ms: '≤ 50',
+  shareWithPages: '≥ 0.9',
+  idleRssMiB: '≤ 130',
+  overloadRssMaxMiB: '≤ 350',
+}
 
 /** Makes the table of aims, and the ratios that no part has reported. Leaves out what the run has not measured. */
 export function besideAims(figures: Figures): Findings {
@@ -44,15 +62,16 @@ export function besideAims(figures: Figures): Findings {
   for (const [what, aim, figure, beside, ratio] of AIMS) {
     const [ours, theirs] = [figures[figure], beside === undefined ? undefined : figures[beside]]
     if (!isMeasured(ours)) continue
-    if (ratio === undefined) rows.push([what, null, null, ours, aim])
+    const target = TARGETS[ratio ?? figure] ?? null
+    if (ratio === undefined) rows.push([what, null, null, ours, aim, target])
     else if (isMeasured(theirs) && theirs > 0) {
       ratios[ratio] = figures[ratio] ?? round(ours / theirs, 2)
-      rows.push([what, ours, theirs, ratios[ratio], aim])
+      rows.push([what, ours, theirs, ratios[ratio], aim, target])
     }
   }
   const table = {
     title: 'Beside the aims',
-    columns: ['figure', 'ours', 'theirs', 'result', 'aim'],
+    columns: ['figure', 'ours', 'theirs', 'result', 'aim', 'next target'],
     rows,
     note: 'The aims are for four nodes on two cores. `npm run bench:growth` measures the aim for a long ledger.',
   }

@@ -1,7 +1,11 @@
 /**
  * Single events of token holders, which the nodes sign. Events that arrive at the same time share an entry if source and
- * type are the same. For comparison, the same load with a type of its own for each event, so that none share one.
+ * type are the same. For comparison, the same load with a type of its own for each event, so that none share one;
+ * and the traffic of many pipelines, with and without mixed batches.
  */
+import { hash, randomBytes, randomInt } from 'node:crypto'
+import { createClient } from '../../node/client/transport.ts'
+import type { JsonObject } from '../../src/json.ts'
 import { bar } from '../support/terminal.ts'
 import type { Bench } from './bench.ts'
 import { submitter } from './cluster.ts'
@@ -18,14 +22,27 @@ export const SENDERS = { few: 256, many: 1_024 }
 interface Load {
   readonly name: string
   readonly senders: number
-  readonly typeOf: (number: number) => string
+  /** The attributes in which an event differs from the others. */
+  readonly vary?: (number: number) => JsonObject
+  readonly mixedBatches?: true
 }
 
-const ONE_TYPE = () => 'example.bench.event'
+/** Of the pipelines. Each event has one of each, at random. */
+const SOURCES = 50
+const TYPES = 10
+const ofPipelines = () => ({
+  source: `https://bench.example/service-${randomInt(SOURCES)}`,
+  type: `example.bench.step-${randomInt(TYPES)}`,
+})
+const VARIED = `${SOURCES} sources × ${TYPES} types`
+
 const LOADS: readonly Load[] = [
-  { name: 'may share entries', senders: SENDERS.few, typeOf: ONE_TYPE },
-  { name: 'may share entries', senders: SENDERS.many, typeOf: ONE_TYPE },
-  { name: 'one an entry', senders: SENDERS.few, typeOf: (number) => `example.bench.${number}` },
+  { name: 'may share entries', senders: SENDERS.few },
+  { name: 'may share entries', senders: SENDERS.many },
+  { name: 'one an entry', senders: SENDERS.few, vary: (number) => ({ type: `example.bench.${number}` }) },
+  // As many senders as the closed loop of signed entries has, with which these are compared.
+  { name: VARIED, senders: SENDERS.many, vary: ofPipelines },
+  { name: `${VARIED}, mixed batches`, senders: SENDERS.many, vary: ofPipelines, mixedBatches: true },
 ]
 
 interface Measured {
@@ -38,7 +55,7 @@ interface Measured {
 export async function measureGateway(bench: Bench, seconds: number): Promise<Findings> {
   const measured: Measured[] = []
   for (const load of LOADS) measured.push(await loopOf(bench, load, seconds))
-  const [few, many, apart] = measured as [Measured, Measured, Measured]
+  const [few, many, apart, varied, mixed] = measured as [Measured, Measured, Measured, Measured, Measured]
   const rows = measured.map(({ result, meter, entries }, i) => [
     LOADS[i]!.name,
     LOADS[i]!.senders,
@@ -53,6 +70,8 @@ export async function measureGateway(bench: Bench, seconds: number): Promise<Fin
       gatewayEventsPerS: round(few.result.perS),
       gatewayManyPerS: round(many.result.perS),
       gatewayApartPerS: round(apart.result.perS),
+      gatewayVariedPerS: round(varied.result.perS),
+      gatewayMixedPerS: round(mixed.result.perS),
       gatewayFinalP50Ms: round(few.result.latencyMs.p50, 1),
       gatewayFailed: measured.reduce((sum, { result }) => sum + result.failed + result.later, 0),
     },
@@ -66,15 +85,29 @@ export async function measureGateway(bench: Bench, seconds: number): Promise<Fin
   }
 }
 
+/** Returns a new token that allows mixed batches, and that every node accepts. */
+async function addMixingToken({ urls, devnet }: Bench['cluster']): Promise<string> {
+  const token = randomBytes(32).toString('base64url')
+  const record = {
+    name: 'mixing',
+    role: 'submitter',
+    mixedBatches: true,
+    sha256: hash('sha256', token),
+  } as const
+  for (const url of urls) await createClient(url, { token: devnet.token }).call('token.add', record)
+  return token
+}
+
 async function loopOf(
   { cluster, line, rampSeconds }: Bench,
-  { name, senders, typeOf }: Load,
+  { name, senders, vary, mixedBatches }: Load,
   seconds: number,
 ): Promise<Measured> {
   const what = `events of ${senders} token holders, ${name}`
   const { submit, close } = submitter(cluster.urls)
   const meter = new ClusterMeter(cluster.nodes)
-  const headers = `authorization: Bearer ${cluster.devnet.token}\r\n`
+  const token = mixedBatches ? await addMixingToken(cluster) : cluster.devnet.token
+  const headers = `authorization: Bearer ${token}\r\n`
   const run = `${what} ${Date.now()}`
   const before = await cluster.size()
   const startMs = performance.now()
@@ -86,7 +119,7 @@ async function loopOf(
     seconds,
     meter,
     send: (number) => {
-      const event = { ...benchEvent(`${run} ${number}`), type: typeOf(number) }
+      const event = { ...benchEvent(`${run} ${number}`), ...vary?.(number) }
       const params = { event, wait: 'final', timeoutMs: 60_000 }
       const call = { jsonrpc: '2.0', id: number, method: 'event.submit', params }
       return submit(preparePost('/rpc', JSON.stringify(call), headers))

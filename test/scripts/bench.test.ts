@@ -320,8 +320,8 @@ describe('the aims', () => {
     assert.deepEqual(
       tables?.[0]?.rows.map((row) => row.slice(1)),
       [
-        [900, 3_600, 0.25, '≥ 1'],
-        [null, null, 70, '≤ 60'],
+        [900, 3_600, 0.25, '≥ 1', '≥ 0.6'],
+        [null, null, 70, '≤ 60', '≤ 130'],
       ],
     )
   })
