@@ -3,6 +3,7 @@
  * pass through LevelDB, because it verifies no checksum of a table: see leveldb/ and docs/internals/storage.md.
  */
 
+import { randomInt } from 'node:crypto'
 import { ClassicLevel } from 'classic-level'
 import { concat, utf8 } from '../../src/bytes.ts'
 import { errorMessage } from '../../src/errors.ts'
@@ -59,7 +60,7 @@ const NO_KEY = new Uint8Array(0)
  * one of its files is missing or corrupt.
  */
 export async function openLevel(folder: string, options: LevelOptions = {}): Promise<Kv> {
-  const { create = true, onProblems, onRepaired, bufferBytes = BUFFER_BYTES, wasOpen } = options
+  const { create = true, onProblems, onRepaired, bufferBytes = staggeredBufferBytes(), wasOpen } = options
   const found = await hasStore(folder)
   if (!found && !create) throw new StoreError('store-missing', `There is no store in ${folder}.`)
   try {
@@ -78,6 +79,11 @@ export async function openLevel(folder: string, options: LevelOptions = {}): Pro
   } catch (error) {
     throw openError(folder, error)
   }
+}
+
+/** All nodes write the same bytes. With equal buffers they would flush together, and a quorum would be slow at once. */
+function staggeredBufferBytes(): number {
+  return randomInt(0.75 * BUFFER_BYTES, BUFFER_BYTES)
 }
 
 /** The problems with the files of the store in `folder`. Throws StoreError, such as `store-locked`. */

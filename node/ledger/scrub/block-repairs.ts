@@ -3,9 +3,9 @@ import { errorMessage } from '../../../src/errors.ts'
 import { decodeSyncAnswer } from '../../../src/light/sync.ts'
 import type { Clock } from '../../platform/clock.ts'
 import type { Logger } from '../../platform/logger.ts'
+import { Throttle } from '../../platform/throttle.ts'
 import type { LedgerStore } from '../../store/ledger-store.ts'
 import type { Source } from '../sync/source.ts'
-import { Throttle } from './throttle.ts'
 
 /** Clients get errors until a block is back, so a repair may take a larger share of the time than a scrub. */
 const SHARE = 0.5

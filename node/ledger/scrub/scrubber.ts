@@ -10,12 +10,12 @@ import type { Clock } from '../../platform/clock.ts'
 import type { Logger } from '../../platform/logger.ts'
 import type { Meters } from '../../platform/metrics.ts'
 import type { Notices } from '../../platform/notices.ts'
+import { Throttle } from '../../platform/throttle.ts'
 import type { IndexEvent } from '../../store/index/index-upkeep.ts'
 import type { LedgerStore } from '../../store/ledger-store.ts'
 import { type BlockRepairPorts, BlockRepairs } from './block-repairs.ts'
 import { type FeatureStores, scrubFeatureStores } from './feature-stores.ts'
 import { scrubMeters } from './meters.ts'
-import { Throttle } from './throttle.ts'
 
 /** The share of the time that a pass may take while it runs. */
 export const SCRUB_SHARE = 0.025

@@ -8,16 +8,18 @@ import { closeSync, fstatSync, fsyncSync, openSync, readFileSync, readSync, writ
 import { readdir, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
+import { systemClock } from '../../platform/clock.ts'
 import { makeFolder, replaceFile } from '../../platform/durable-file.ts'
-import { inSlices } from '../../platform/paced.ts'
 import { systemCode } from '../../platform/system-code.ts'
+import { Throttle } from '../../platform/throttle.ts'
 import { fileName, type TableInfo } from './manifest.ts'
 import type { Table } from './table.ts'
-import { verifyTables } from './verify.ts'
 
 export const PARITY_FOLDER = 'parity'
 const SECTOR_BYTES = 4_096
 const SECTORS_AT_ONCE = 64
+/** Of the time. At full speed, the parity of a flushed table would delay several blocks. */
+const SHARE = 0.15
 const NAME = /^\d+\.parity$/
 /** When the store closes, larger tables wait for its next opening. */
 const LAST_MINUTE_BYTES = 4 * 1024 * 1024
@@ -69,6 +71,7 @@ export async function corruptParity(directory: string): Promise<string[]> {
 /** Keeps a parity file for each table of an open store, and no others. */
 export class ParityKeeper {
   readonly #directory: string
+  readonly #throttle = new Throttle(systemClock, SHARE, new AbortController().signal)
   #tables: readonly Table[] = []
   #running: Promise<void> = Promise.resolve()
   #isClosing = false
@@ -111,25 +114,36 @@ export class ParityKeeper {
       new Int32Array(bytes.buffer, 0, SECTOR_BYTES / 4),
       new Int32Array(SECTOR_BYTES / 4),
     ]
-    const paced = inSlices()
     const file = openSync(join(this.#directory, fileName(table.info.number, 'ldb')), 'r')
-    try {
-      for (let number = 0; number < count; number++) {
-        if (number % SECTORS_AT_ONCE === 0) await paced(() => {})
+    /** False if the disk cannot read one of them. */
+    const addSectors = (first: number) => {
+      for (let number = first; number < Math.min(count, first + SECTORS_AT_ONCE); number++) {
         const sum = readSector(file, number, sector)
-        if (sum === undefined) return
+        if (sum === undefined) return false
         bytes.writeUInt32BE(sum, SECTOR_BYTES + 4 * number)
         xor(all, sector)
+      }
+      return true
+    }
+    try {
+      for (let first = 0; first < count; first += SECTORS_AT_ONCE) {
+        if (!table.isOpen || !(await this.#paced(() => addSectors(first)))) return
       }
     } finally {
       closeSync(file)
     }
     // Afterwards, so that the parity is that of an intact table.
-    await verifyTables([table])
+    const steps = table.verify()
+    for (let done = false; !done; ) done = (await this.#paced(() => steps.next())).done === true
     if (!table.isOpen) return
     bytes.writeUInt32BE(crc32(bytes.subarray(0, -4)), bytes.length - 4)
     await makeFolder(join(this.#directory, PARITY_FOLDER), 0o755)
     await replaceFile(join(this.#directory, PARITY_FOLDER, name), bytes)
+  }
+
+  /** A store that closes does not wait for pauses. */
+  async #paced<T>(work: () => T): Promise<T> {
+    return this.#isClosing ? work() : this.#throttle.paced(work)
   }
 
   #remove(name: string): Promise<void> {

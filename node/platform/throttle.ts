@@ -1,6 +1,6 @@
 /** Limits background work to a share of the time, and ends it when the node stops. */
-import type { Clock } from '../../platform/clock.ts'
-import type { Paced } from '../../platform/paced.ts'
+import type { Clock } from './clock.ts'
+import type { Paced } from './paced.ts'
 
 /** Work between two pauses. A request may wait this long for the event loop. */
 const BURST_MS = 5
