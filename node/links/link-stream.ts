@@ -16,6 +16,8 @@ import { YamuxRoom } from './yamux-room.ts'
  */
 const BLOCKED_WRITES_MAX = 16_384
 const UNSENT_BYTES_MAX = 64 * 1024 * 1024
+/** Bytes that a link encrypts, and that it decrypts, in one turn of the event loop. A large block must not hold up clients. */
+const TURN_BYTES = 4 * RECORD_CONTENT_MAX
 
 export class LinkStream extends AbstractMessageStream {
   readonly #wire: Wire
@@ -25,10 +27,13 @@ export class LinkStream extends AbstractMessageStream {
   readonly #guard = new YamuxGuard()
   #session: LinkSession | undefined
   #flushing = false
+  #isClosing = false
   /** Writes since the connection last took any. */
   #blockedWrites = 0
-  /** Until when the peer is not read, because it has sent too many frames. Undefined while it is read. */
+  /** Until when the peer is not read, because it has sent too much at once. Undefined while it is read. */
   #restsUntilMs: number | undefined
+  /** Bytes since the link last gave way to other work. */
+  #readBytes = 0
 
   constructor(wire: Wire, rate: PeerRate, clock: Pick<Clock, 'elapsed' | 'after'>) {
     const { log, inactivityTimeout, maxReadBufferLength, direction } = wire.connection
@@ -66,11 +71,8 @@ export class LinkStream extends AbstractMessageStream {
     const { content, frames } = this.#guard.check(record)
     const nowMs = this.#clock.elapsed()
     const restMs = this.#rate.spend(frames, nowMs)
-    if (restMs > 0) {
-      const wasRead = this.#restsUntilMs === undefined
-      this.#restsUntilMs = nowMs + restMs
-      if (wasRead) this.#rest()
-    }
+    this.#readBytes += record.length
+    if (restMs > 0 || this.#readBytes >= TURN_BYTES) this.#restUntil(nowMs + restMs)
     this.onData(content)
   }
 
@@ -82,7 +84,7 @@ export class LinkStream extends AbstractMessageStream {
     this.writeBuffer.append(due)
     const isDeaf =
       (this.writableNeedsDrain && ++this.#blockedWrites > BLOCKED_WRITES_MAX) ||
-      this.#wire.connection.writeBufferLength > UNSENT_BYTES_MAX
+      this.writeBufferLength + this.#wire.connection.writeBufferLength > UNSENT_BYTES_MAX
     if (isDeaf) this.abort(new Error('the peer does not read'))
     else if (!this.#flushing) {
       this.#flushing = true
@@ -93,15 +95,21 @@ export class LinkStream extends AbstractMessageStream {
 
   override sendData(data: Uint8ArrayList) {
     this.#blockedWrites = 0
-    let canSendMore = true
-    for (let at = 0; at < data.byteLength; at += RECORD_CONTENT_MAX) {
-      const content = data.subarray(at, Math.min(at + RECORD_CONTENT_MAX, data.byteLength))
-      canSendMore = this.#wire.connection.send(this.#session!.seal(content))
+    const sentBytes = this.#isClosing ? data.byteLength : Math.min(data.byteLength, TURN_BYTES)
+    let hasRoom = true
+    for (let at = 0; at < sentBytes; at += RECORD_CONTENT_MAX) {
+      const content = data.subarray(at, Math.min(at + RECORD_CONTENT_MAX, sentBytes))
+      hasRoom = this.#wire.connection.send(this.#session!.seal(content))
     }
-    return { sentBytes: data.byteLength, canSendMore }
+    const hasRest = sentBytes < data.byteLength
+    // A connection without room reports by itself when it has drained.
+    if (hasRest && hasRoom) setImmediate(() => this.safeDispatchEvent('drain'))
+    return { sentBytes, canSendMore: hasRoom && !hasRest }
   }
 
   async close(options?: AbortOptions): Promise<void> {
+    this.#isClosing = true
+    this.writableNeedsDrain = false
     this.#flush()
     this.#session?.close()
     await this.#wire.connection.close(options)
@@ -120,18 +128,22 @@ export class LinkStream extends AbstractMessageStream {
     this.#wire.connection.resume()
   }
 
-  /** Pauses the connection until the peer is within its rate again. TCP then slows the peer down. */
-  #rest(): void {
-    const { connection } = this.#wire
+  /** Pauses the connection, at least until the next turn of the event loop. TCP then slows the peer down. */
+  #restUntil(untilMs: number): void {
+    const restsUntilMs = this.#restsUntilMs
+    this.#restsUntilMs = Math.max(untilMs, restsUntilMs ?? untilMs)
+    this.#readBytes = 0
+    if (restsUntilMs !== undefined || this.#wire.connection.status !== 'open') return
+    this.#wire.connection.pause()
+    setImmediate(() => this.#resume())
+  }
+
+  #resume(): void {
     const restMs = this.#restsUntilMs! - this.#clock.elapsed()
+    if (restMs > 0) return void this.#clock.after(restMs, () => this.#resume())
+    this.#restsUntilMs = undefined
     try {
-      if (restMs > 0) {
-        connection.pause()
-        this.#clock.after(restMs, () => this.#rest())
-      } else {
-        this.#restsUntilMs = undefined
-        connection.resume()
-      }
+      this.#wire.connection.resume()
     } catch (error) {
       // The connection has closed meanwhile.
       this.#end(error)

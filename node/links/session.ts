@@ -155,11 +155,14 @@ export class LinkSession {
     })
   }
 
-  /** Takes a frame from the peer, without its length field. If it throws (QkdError), the caller must end the link. */
+  /**
+   * Takes a frame from the peer, without its length field, and keeps no reference to it. If it throws (QkdError), the caller
+   * must end the link.
+   */
   receive(frame: Uint8Array): void {
     if (this.#bareLeft > 0) {
       this.#bareLeft--
-      this.#take(frame)
+      this.#take(new Uint8Array(frame))
       return
     }
     if (!this.#opener)

@@ -16,7 +16,7 @@ import { QkdError } from './key-provider.ts'
 const NOISE_FRAMES = { initiator: 1 + 2, responder: 2 + 3 } as const
 
 export interface Records {
-  /** Takes a record without its length field. */
+  /** Takes a record without its length field. Its bytes change after the call. */
   receive(record: Uint8Array): void
   ended(error: unknown): void
 }
@@ -35,13 +35,13 @@ export class Wire {
     const reader = new FrameReader()
     let left: number = NOISE_FRAMES[role]
     const take = (frame: Uint8Array) => {
-      if (left-- > 0) noise.onData(frame)
+      if (left-- > 0) noise.onData(new Uint8Array(frame))
       else if (this.#records) this.#records.receive(frame.subarray(LENGTH_BYTES))
       else throw new QkdError('handshake', 'The peer sends messages without waiting for responses.')
     }
     connection.addEventListener('message', ({ data }: StreamMessageEvent) => {
       try {
-        reader.read(data.subarray(), take)
+        for (const chunk of data instanceof Uint8Array ? [data] : data) reader.read(chunk, take)
       } catch (error) {
         if (this.#records) this.#records.ended(error)
         else connection.abort(error instanceof Error ? error : new Error(String(error)))

@@ -126,6 +126,31 @@ describe('libp2p nodes with QKD-keyed links', function () {
     }
   }
 
+  it('carry a large message over many turns of the event loop', async () => {
+    const { made, stop } = await nodes(['alpha', 'bravo'], new PairedKeys())
+    try {
+      const [from, to] = made
+      const pieces: Buffer[] = []
+      await to.libp2p.handle(PROTOCOL, (stream: Stream) => {
+        stream.addEventListener('message', ({ data }) => pieces.push(Buffer.from(data.subarray())))
+      })
+      const stream = await from.libp2p.dialProtocol(to.libp2p.getMultiaddrs(), PROTOCOL)
+      const [session] = to.link.links()
+      const message = randomBytes(8 * 1024 * 1024)
+      stream.send(message)
+      let mostRecords = 0
+      while (pieces.reduce((sum, { length }) => sum + length, 0) < message.length) {
+        const { received } = session
+        await new Promise((resolve) => setImmediate(resolve))
+        mostRecords = Math.max(mostRecords, session.received - received)
+      }
+      assert.ok(Buffer.concat(pieces).equals(message))
+      assert.ok(mostRecords <= 16, `${mostRecords} records in one turn`)
+    } finally {
+      await stop()
+    }
+  })
+
   it('end a link whose peer announces an endless frame', () =>
     withLink(async (send, victim) => {
       send(Buffer.from('0000000000007777ffffffff', 'hex'))
