@@ -196,7 +196,8 @@ export class Libp2pNetwork implements Network {
 
   send(to: string, kind: FrameKind, bytes: Uint8Array): boolean {
     const isSent = this.#connectionTo(to) !== undefined && this.#senderTo(to).send(kind, bytes)
-    if (!isSent) this.#parts.metrics.droppedFrames.inc({ peer: to })
+    if (isSent) this.#parts.metrics.sentFrames.inc()
+    else this.#parts.metrics.droppedFrames.inc({ peer: to })
     return isSent
   }
 

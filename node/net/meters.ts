@@ -12,6 +12,10 @@ export function networkMeters({ counter }: Meters) {
       'peer',
       'code',
     ]),
+    sentFrames: counter(
+      'sent_frames_total',
+      'Frames sent to members: consensus messages, entries and cosignatures',
+    ),
     droppedFrames: counter(
       'dropped_frames_total',
       'Frames not sent because the peer was absent or its queue was full',

@@ -7,7 +7,7 @@
  *   for "no vote yet".
  * - `RaftLog.persist` writes term, vote, lock and blocks. Raft sends the messages that depend on them afterwards.
  * - `AppliedChain.apply` writes tiles, facts, indexes and the applied height. A block is applied completely or not at
- *   all.
+ *   all. The promise to cosign it may be in the same batch.
  * - `Pruning.prune` replaces a block together with the indexes of its entries.
  * - `Promises.clearRecovering` lifts the mark of a recovering node and spends its vote of the term.
  */
@@ -69,13 +69,21 @@ export class LedgerStore {
   onInstalled: () => Promise<void> = async () => {}
   /** Is told of each read that meets corruption. */
   onCorruptRead: (read: CorruptRead) => void = () => {}
+  /** Is told of each write that waits for the disk. */
+  onSyncedWrite: () => void = () => {}
   readonly #kv: Kv
   readonly #reserveBytes: number
 
   private constructor(checked: Kv, genesis: Genesis, reserveBytes: number, { index, archive }: StoreKv) {
     this.indexes = index
     this.archive = archive
-    const kv = watchedKv(checked, (read) => this.onCorruptRead(read))
+    const kv: Kv = {
+      ...watchedKv(checked, (read) => this.onCorruptRead(read)),
+      write: (batch, sync) => {
+        if (sync) this.onSyncedWrite()
+        return checked.write(batch, sync)
+      },
+    }
     this.#kv = kv
     this.#reserveBytes = reserveBytes
     this.chain = new AppliedChain(kv, genesis)

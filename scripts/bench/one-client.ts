@@ -2,8 +2,9 @@
 import { bar } from '../support/terminal.ts'
 import { type Bench, latencies, ms, sign } from './bench.ts'
 import { submitter } from './cluster.ts'
-import { round } from './figures.ts'
+import { round, sum } from './figures.ts'
 import { closedLoop, type LoadResult } from './load.ts'
+import { metricIn } from './meters.ts'
 import type { Findings } from './result.ts'
 import { SINGLE } from './workload.ts'
 
@@ -18,6 +19,7 @@ export async function measureOneClient(bench: Bench, calls: number): Promise<Fin
   // Warms up the compilers.
   const warmUp = Math.ceil(calls / 4)
   const results: LoadResult[] = []
+  const before = await readCounts(cluster.urls)
   for (const stage of ['ordered', 'final'] as const) {
     const requests = await sign(bench, `one client, ${stage}`, SINGLE, warmUp + calls, stage)
     const { submit, close } = submitter(urls)
@@ -34,6 +36,9 @@ export async function measureOneClient(bench: Bench, calls: number): Promise<Fin
     )
     close()
   }
+  const after = await readCounts(cluster.urls)
+  const perEntry = (what: keyof typeof after) =>
+    round((after[what] - before[what]) / (2 * (warmUp + calls)), 1)
   const [ordered, final] = results as [LoadResult, LoadResult]
   line.done(`one client: ordered p50 ${ms(ordered.latencyMs.p50)}, final p50 ${ms(final.latencyMs.p50)}`)
   return {
@@ -42,6 +47,11 @@ export async function measureOneClient(bench: Bench, calls: number): Promise<Fin
       orderedP99Ms: round(ordered.latencyMs.p99, 1),
       finalP50Ms: round(final.latencyMs.p50, 1),
       finalP99Ms: round(final.latencyMs.p99, 1),
+      // Earlier releases lack these metrics.
+      ...(Number.isFinite(after.messages) && {
+        roundMessages: perEntry('messages'),
+        roundSyncedWrites: perEntry('writes'),
+      }),
       oneClientFailed: ordered.failed + final.failed + ordered.later + final.later,
     },
     tables: [
@@ -52,4 +62,11 @@ export async function measureOneClient(bench: Bench, calls: number): Promise<Fin
       },
     ],
   }
+}
+
+/** The messages and synced writes of all nodes so far. Heartbeats count, and gossip does not. */
+async function readCounts(urls: readonly string[]): Promise<{ messages: number; writes: number }> {
+  const texts = await Promise.all(urls.map(async (url) => (await fetch(`${url}/metrics`)).text()))
+  const total = (name: string) => sum(texts.map((text) => metricIn(text, name)))
+  return { messages: total('sent_frames_total'), writes: total('synced_writes_total') }
 }

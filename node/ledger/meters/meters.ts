@@ -24,6 +24,7 @@ export function ledgerMeters({ counter, gauge, seconds }: Meters, steps?: StepLi
     gossip: counter('gossip_messages_total', 'Gossip messages by topic and verdict', ['topic', 'verdict']),
     cosignatures: counter('cosignatures_total', 'Cosignatures made by this node'),
     certificates: counter('certificates_total', 'Certificates assembled or received'),
+    syncedWrites: counter('synced_writes_total', "Synced writes of the ledger's store"),
     persistSeconds: seconds('persist', 'Duration of one synced write of the consensus log'),
     applySeconds: seconds('apply', 'Duration of one synced application of committed blocks'),
     orderSeconds: seconds('order', 'Time from admission to applied block, if the sender waits for it'),

@@ -42,6 +42,7 @@ export async function openReplica(given: ReplicaPorts): Promise<Replica> {
   const roleLog = boundedLog(given.logger, given.clock.elapsed, ROLES_LOGGED)
   const ports = { ...given, logger: boundedLog(given.logger, given.clock.elapsed) }
   const { name, store, clock, suites, cosigner, metrics, network, pool, evidence, logger, onFatal } = ports
+  store.onSyncedWrite = () => metrics.syncedWrites.inc()
   const own = { node: ports.nodeKey.publicKey, cosigner: cosigner.publicKey }
   // An observer signs nothing, so it does not matter what its store has forgotten.
   const recovering = ports.sources ? undefined : await boundBy(store, name, own)
