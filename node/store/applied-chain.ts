@@ -112,8 +112,13 @@ export class AppliedChain {
    * Applies the next blocks: their facts, indexes and tiles, and the new height, in one atomic batch that is on disk
    * when the promise resolves.
    * @param more writes that must be in the same batch
+   * @param promises whether the batch also has the promise to cosign the new tree (`Promises.setCosigned`)
    */
-  async apply(blocks: readonly AppliedBlock[], more: readonly KvWrite[] = []): Promise<void> {
+  async apply(
+    blocks: readonly AppliedBlock[],
+    more: readonly KvWrite[] = [],
+    promises = false,
+  ): Promise<void> {
     const batch = [...more]
     const tree = this.tree.append(
       blocks.flatMap(({ block }) => block.leafHashes),
@@ -131,6 +136,7 @@ export class AppliedChain {
       batch.push(...derivedWrites(applied, tip))
       if (applied.block.holes) batch.push(this.prunedWrite(tip.size))
     }
+    if (promises) batch.push(records.cosignedWrite(tip))
     batch.push(...tree.writes, records.appliedWrite(tip.height))
     await this.#kv.write(batch, true)
     tree.adopt()

@@ -42,8 +42,8 @@ export class Certificates {
     const boundary = this.#chain.members.boundaryAbove(size - 1) === size
     const batch: KvWrite[] = [{ key: META.certificate, value }]
     if (boundary) batch.push({ key: certificateKey(size), value })
-    const before = await this.newest()
-    const sizeBefore = before === undefined ? size : checkpointOf(before).size
+    const before = await this.#kv.get(META.certificate)
+    const sizeBefore = before === undefined ? size : sizeOf(before)
     const minuteBefore = await this.#minuteOf(sizeBefore)
     if (sizeBefore < size && minuteBefore !== (await this.#minuteOf(size))) {
       const witnessed = await this.witnessed()
@@ -51,7 +51,7 @@ export class Certificates {
       // Readers whose policy demands witnesses can use only a certificate with their lines.
       if (witnessedSize > 0 && (await this.#minuteOf(witnessedSize)) === minuteBefore)
         batch.push(...keepWitnessed(witnessed!, witnessedSize))
-      else batch.push({ key: certificateKey(sizeBefore), value: utf8(before!) })
+      else batch.push({ key: certificateKey(sizeBefore), value: before! })
     }
     await this.#kv.write(batch, boundary)
   }
@@ -104,6 +104,12 @@ export class Certificates {
     const bytes = await this.#kv.get(certificateKey(size))
     return bytes && fromUtf8(bytes)
   }
+}
+
+/** Decodes only the checkpoint of a note. Its signatures are a hundred times as long. */
+function sizeOf(note: Uint8Array): number {
+  const end = Buffer.from(note.buffer, note.byteOffset, note.length).indexOf('\n\n')
+  return checkpointOf(fromUtf8(note.subarray(0, end + 2))).size
 }
 
 function keepWitnessed(note: string, size: number): KvWrite[] {

@@ -24,8 +24,8 @@ export function noteKeyId(name: string, type: number, publicKey: Uint8Array): st
 
 /** Throws FormatError bad-key for a name that C2SP signed-note does not allow. */
 export function checkKeyName(name: string): void {
-  const control = [...name].some((character) => character < ' ')
-  if (name === '' || control || !name.isWellFormed() || /[\p{White_Space}+]/u.test(name)) {
+  // The second class is that of the characters below the space.
+  if (name === '' || !name.isWellFormed() || /[\p{White_Space}+]|[^ -\u{10ffff}]/u.test(name)) {
     throw new FormatError(
       'bad-key',
       'A key name has no white space, control characters or plus, and is not empty.',

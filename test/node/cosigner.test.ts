@@ -24,14 +24,14 @@ describe('the cosigner', () => {
   /** What has happened, in order. */
   let steps: string[]
   let promised: Checkpointed | undefined
-  const finality = { newestToSign: 9, boundary: Number.POSITIVE_INFINITY }
+  const finality = { size: 4, newestToSign: 9, boundary: Number.POSITIVE_INFINITY }
   let timeMs: number | undefined
 
   beforeEach(async () => {
     const { membership } = await createGenesis(PARAMETERS, [ALICE, ADA], [adminSigner])
     steps = []
     promised = undefined
-    Object.assign(finality, { newestToSign: 9, boundary: Number.POSITIVE_INFINITY })
+    Object.assign(finality, { size: 4, newestToSign: 9, boundary: Number.POSITIVE_INFINITY })
     timeMs = TIME
     const signer = blankSigner(cosigner)
     ports = {
@@ -46,7 +46,18 @@ describe('the cosigner', () => {
       },
       store: {
         members: { at: () => membership },
-        chain: { factsAtSize: async (size: number) => ({ size, root: rootOf(size), time: TIME + 5_000 }) },
+        chain: {
+          tip: { size: 4, root: rootOf(4) },
+          factsAtSize: async (size: number) => ({ size, root: rootOf(size), time: TIME + 5_000 }),
+          /** A block is the size of the tree after it. */
+          async apply(blocks: number[], _more: unknown, promises: boolean) {
+            const size = blocks.at(-1)
+            steps.push(promises ? `applies and writes ${size}` : 'applies')
+            await new Promise((resolve) => setImmediate(resolve))
+            this.tip = { size, root: rootOf(size) }
+            if (promises) promised = this.tip
+          },
+        },
         promises: {
           cosigned: async () => promised,
           async setCosigned(checkpoint: Checkpointed) {
@@ -77,6 +88,36 @@ describe('the cosigner', () => {
       signed.lines.map(({ name }) => name),
       [LEDGER, cosignerName(LEDGER, ADA.name)],
     )
+  })
+
+  it('writes its promise together with the one block that follows the final tree', async () => {
+    const each = await joined()
+    const applying = each.apply([7])
+    assert.equal(each.promisedSize, 0, 'not before it is on disk')
+    await applying
+    assert.ok(await each.cosign(7, false))
+    assert.deepEqual(steps, ['applies and writes 7', 'signs'])
+    assert.deepEqual(promised, { size: 7, root: rootOf(7) })
+  })
+
+  it('promises nothing with a block while the leader may choose a smaller tree', async () => {
+    const each = await joined()
+    await each.apply([6, 7])
+    await each.apply([9])
+    assert.ok(await each.cosign(6, false))
+    assert.deepEqual(steps, ['applies', 'applies', 'writes 6', 'has written', 'signs'])
+  })
+
+  it('promises nothing with a block if it may not sign, or has promised more', async () => {
+    const stopped = await joined()
+    stopped.stop()
+    const unable = [stopped, await Cosigner.open(ports), await joined({ ...ports, signer: undefined })]
+    promised = { size: 9, root: rootOf(9) }
+    for (const each of [...unable, await joined()]) {
+      finality.size = ports.store.chain.tip.size
+      await each.apply([finality.size + 1])
+    }
+    assert.deepEqual(steps, Array(4).fill('applies'))
   })
 
   it('signs no smaller tree than before, also after a restart', async () => {

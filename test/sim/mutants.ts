@@ -69,6 +69,12 @@ export const MUTANTS: readonly Mutant[] = [
     replace: 'void this.#ports.store.promises.setCosigned({ size, root })',
   },
   {
+    why: 'leaves the promise to cosign out of the write that applies the block',
+    file: 'node/store/applied-chain.ts',
+    find: 'if (promises) batch.push(records.cosignedWrite(tip))',
+    replace: 'if (promises) batch.push()',
+  },
+  {
     why: 'cosigns a size with the root of another size',
     file: 'node/ledger/finality/cosigner.ts',
     find: 'const block = await store.chain.factsAtSize(size)',

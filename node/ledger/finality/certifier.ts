@@ -17,6 +17,7 @@ import type { GossipAction } from '../../net/network.ts'
 import { boundedLog } from '../../platform/bounded-log.ts'
 import type { Logger } from '../../platform/logger.ts'
 import { SerialQueue } from '../../platform/serial-queue.ts'
+import type { AppliedBlock } from '../../store/derived.ts'
 import type { LedgerStore } from '../../store/ledger-store.ts'
 import { StoreError } from '../../store/store-error.ts'
 import type { EvidenceCollector } from '../evidence/evidence.ts'
@@ -26,7 +27,7 @@ import { type Certificate, Finality } from './finality.ts'
 import { MissingCosignatures, type Uncertified } from './missing-cosignatures.ts'
 import { Policies } from './policies.ts'
 import { ReceivedLines } from './received-lines.ts'
-import { keyOfLine, Rounds } from './rounds.ts'
+import { keyOfLine, type Round, Rounds } from './rounds.ts'
 import type { ValidatorClocks } from './validator-clocks.ts'
 
 /** A round that takes longer has lost a message. The leader may start the next one then. */
@@ -155,6 +156,11 @@ export class Certifier {
     })
   }
 
+  /** Applies blocks to the chain, if possible in one write with the promise to cosign them. */
+  apply(blocks: readonly AppliedBlock[]): Promise<void> {
+    return this.#cosigner.apply(blocks)
+  }
+
   /** The tree has grown: checkpoints and certificates that were ahead of it may fit now. */
   applied(): void {
     this.#ports.evidence.treeGrew()
@@ -166,6 +172,8 @@ export class Certifier {
     this.#enqueue(async () => {
       // This node may know the validators' clocks only now, and what it could not sign or certify before can go on.
       await this.#advanceAll()
+      // A line with an impossible time must not hide that its signer is missing.
+      for (const round of this.#rounds.all()) await this.#timelyLines(round)
       for (const { checkpoint } of this.#rounds.all())
         if (checkpoint.size === this.#cosigner.promisedSize) this.#send(checkpoint)
     })
@@ -321,17 +329,23 @@ export class Certifier {
     const { size } = checkpoint
     const round = this.#rounds.get(checkpoint)
     if (!round || size <= this.finality.size || size > this.finality.boundary) return
+    if (!this.#policies.isSatisfied(round)) return
+    const lines = this.#policies.withoutLoneEd25519({ checkpoint, lines: await this.#timelyLines(round) })
+    if (!this.#policies.isSatisfied({ checkpoint, lines })) return
+    await this.#adopt({ checkpoint, note: assembleCertificate(checkpoint, lines) })
+  }
+
+  /** The lines whose time is possible. Removes those from the round whose time is impossible. */
+  async #timelyLines({ checkpoint, lines }: Round): Promise<NoteSignature[]> {
     const timely: NoteSignature[] = []
-    for (const line of round.lines) {
+    for (const line of lines) {
       const isEd25519 = this.#policies.ed25519KeyOf(checkpoint, line) !== undefined
       // Checked again: when the line came, this node may have known neither the block nor the time.
       const fault = isEd25519 ? undefined : await this.#times.faultOf(checkpoint, line)
       if (!fault) timely.push(line)
       else if (fault === 'impossible') this.#rounds.remove(line)
     }
-    const lines = this.#policies.withoutLoneEd25519({ checkpoint, lines: timely })
-    if (!this.#policies.isSatisfied({ checkpoint, lines })) return
-    await this.#adopt({ checkpoint, note: assembleCertificate(checkpoint, lines) })
+    return timely
   }
 
   async #adopt(certificate: Certificate): Promise<void> {

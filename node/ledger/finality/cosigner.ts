@@ -21,6 +21,7 @@ import type { Checkpoint } from '../../../src/notes/checkpoint.ts'
 import { signCosignature } from '../../../src/notes/cosignature.ts'
 import { type Ed25519Signer, signEd25519Lines } from '../../../src/notes/ed25519-line.ts'
 import type { VerifierKey } from '../../../src/notes/vkey.ts'
+import type { AppliedBlock } from '../../store/derived.ts'
 import type { LedgerStore } from '../../store/ledger-store.ts'
 import type { Checkpointed } from '../../store/records.ts'
 import type { Finality } from './finality.ts'
@@ -39,7 +40,7 @@ export interface CosignerPorts {
   /** Undefined if this node may have forgotten what it signed: then it signs nothing. */
   readonly signer: CosignerKey | undefined
   readonly store: Pick<LedgerStore, 'chain' | 'members' | 'promises'>
-  readonly finality: Pick<Finality, 'boundary' | 'newestToSign'>
+  readonly finality: Pick<Finality, 'boundary' | 'newestToSign' | 'size'>
   readonly clocks: Pick<ValidatorClocks, 'sealTime'>
 }
 
@@ -76,6 +77,20 @@ export class Cosigner {
 
   stop(): void {
     this.#stopped = true
+  }
+
+  /**
+   * Applies blocks to the chain. A single block on top of the final tree ends the only tree that can be signed next, so its
+   * promise is part of the same write. No other promise can be written meanwhile, because no final tree is signed.
+   */
+  async apply(blocks: readonly AppliedBlock[]): Promise<void> {
+    const { signer, store, finality } = this.#ports
+    const { size } = store.chain.tip
+    const isNext = blocks.length === 1 && size === finality.size && size >= this.promisedSize
+    const signs = this.#maySign && !this.#stopped && signer && this.#recordAt(size + 1, signer)
+    const promises = isNext && Boolean(signs)
+    await store.chain.apply(blocks, [], promises)
+    if (promises) this.#promised = store.chain.tip
   }
 
   /**

@@ -7,7 +7,7 @@ import type { NoteSignature } from '../../../src/notes/note.ts'
 import { HYBRID_GROUP, type Policy, type PolicyWitness, satisfied } from '../../../src/notes/policy.ts'
 import { COSIGNATURE_TYPE, type VerifierKey } from '../../../src/notes/vkey.ts'
 import type { MemberHistory } from '../../store/member-history.ts'
-import type { Round } from './rounds.ts'
+import { keyOfLine, type Round } from './rounds.ts'
 
 interface Known {
   readonly sequence: number
@@ -18,6 +18,14 @@ interface Known {
     readonly witness: PolicyWitness
     readonly log: VerifierKey
   }[]
+  /** What `keyOf` and `ed25519KeyOf` find, by `keyOfLine`. */
+  readonly keys: ReadonlyMap<string, VerifierKey>
+  readonly ed25519Keys: ReadonlyMap<string, Ed25519Key>
+}
+
+interface Ed25519Key {
+  readonly key: VerifierKey
+  readonly validator: string
 }
 
 export class Policies {
@@ -43,7 +51,19 @@ export class Policies {
       const ed25519 = ed25519Witnesses(policy).map(({ of, witness }) => {
         return { of, witness, log: ed25519LogKey(this.#origin, witness.key.bytes) }
       })
-      this.#last = { sequence: membership.sequence, policy, ed25519 }
+      const keys = [...policy.logs, ...policy.witnesses]
+        .map(({ key }) => key)
+        .filter(({ type }) => type === COSIGNATURE_TYPE)
+      const ed25519Keys = ed25519.flatMap(({ of, witness, log }) =>
+        [witness.key, log].map((key) => ({ key, validator: of.name })),
+      )
+      this.#last = {
+        sequence: membership.sequence,
+        policy,
+        ed25519,
+        keys: byLine(keys, (key) => key),
+        ed25519Keys: byLine(ed25519Keys, ({ key }) => key),
+      }
     }
     return this.#last!
   }
@@ -53,20 +73,12 @@ export class Policies {
    * certificates by themselves, and can be evidence.
    */
   keyOf({ size }: Checkpoint, line: NoteSignature): VerifierKey | undefined {
-    const { logs, witnesses } = this.at(size)
-    return [...logs, ...witnesses].find(({ key }) => key.type === COSIGNATURE_TYPE && isBy(line, key))?.key
+    return this.#at(size).keys.get(keyOfLine(line))
   }
 
   /** The Ed25519 key of a validator that a line claims to be by, and the name of the validator. */
-  ed25519KeyOf(
-    { size }: Checkpoint,
-    line: NoteSignature,
-  ): { readonly key: VerifierKey; readonly validator: string } | undefined {
-    for (const { of, witness, log } of this.#at(size).ed25519) {
-      const key = [witness.key, log].find((each) => isBy(line, each))
-      if (key) return { key, validator: of.name }
-    }
-    return undefined
+  ed25519KeyOf({ size }: Checkpoint, line: NoteSignature): Ed25519Key | undefined {
+    return this.#at(size).ed25519Keys.get(keyOfLine(line))
   }
 
   /** The lines without the Ed25519 lines of validators whose ML-DSA-44 cosignature is not among them. */
@@ -113,6 +125,13 @@ export class Policies {
       ({ of, witness }) => cosigners.has(of.name) && round.lines.some((line) => isBy(line, witness.key)),
     )
   }
+}
+
+/** Key ids are short. If two are equal, the first key counts. */
+function byLine<T>(items: readonly T[], keyOf: (item: T) => VerifierKey): Map<string, T> {
+  return new Map(
+    items.toReversed().map((item) => [keyOfLine({ name: keyOf(item).name, keyId: keyOf(item).id }), item]),
+  )
 }
 
 function isBy(line: NoteSignature, key: VerifierKey): boolean {

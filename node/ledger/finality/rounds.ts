@@ -4,7 +4,8 @@
  * Each key counts only in the largest checkpoint that it has signed. So there are never more rounds than keys, and a
  * member that signs absurd sizes displaces only its own lines.
  */
-import { type Checkpoint, printCheckpoint } from '../../../src/notes/checkpoint.ts'
+import { equalBytes } from '../../../src/bytes.ts'
+import type { Checkpoint } from '../../../src/notes/checkpoint.ts'
 import type { NoteSignature } from '../../../src/notes/note.ts'
 
 export interface Round {
@@ -15,8 +16,6 @@ export interface Round {
 
 interface Signed {
   readonly checkpoint: Checkpoint
-  /** The checkpoint as printed: equal texts are one round. */
-  readonly text: string
   readonly line: NoteSignature
 }
 
@@ -29,19 +28,23 @@ export class Rounds {
     const key = keyOfLine(line)
     const newest = this.#signed.get(key)
     if (newest && newest.checkpoint.size > checkpoint.size) return
-    this.#signed.set(key, { checkpoint, text: printCheckpoint(checkpoint), line })
+    this.#signed.set(key, { checkpoint, line })
   }
 
   /** Undefined if no line counts for this checkpoint. */
   get(checkpoint: Checkpoint): Round | undefined {
-    const text = printCheckpoint(checkpoint)
-    const signed = [...this.#signed.values()].filter((each) => each.text === text)
-    return signed.length === 0 ? undefined : { checkpoint, lines: signed.map(({ line }) => line) }
+    const lines: NoteSignature[] = []
+    for (const signed of this.#signed.values())
+      if (isSame(signed.checkpoint, checkpoint)) lines.push(signed.line)
+    return lines.length === 0 ? undefined : { checkpoint, lines }
   }
 
   all(): Round[] {
-    const checkpoints = new Map([...this.#signed.values()].map(({ text, checkpoint }) => [text, checkpoint]))
-    return [...checkpoints.values()].map((checkpoint) => this.get(checkpoint)!)
+    const rounds: Round[] = []
+    for (const { checkpoint } of this.#signed.values()) {
+      if (!rounds.some((round) => isSame(round.checkpoint, checkpoint))) rounds.push(this.get(checkpoint)!)
+    }
+    return rounds
   }
 
   /** Removes a line, unless its key has signed another one since. */
@@ -54,6 +57,10 @@ export class Rounds {
   removeUpTo(size: number): void {
     for (const [key, { checkpoint }] of this.#signed) if (checkpoint.size <= size) this.#signed.delete(key)
   }
+}
+
+function isSame(a: Checkpoint, b: Checkpoint): boolean {
+  return a === b || (a.size === b.size && a.origin === b.origin && equalBytes(a.root, b.root))
 }
 
 /** Identifies the key that a line claims to be by: its name and key id. */

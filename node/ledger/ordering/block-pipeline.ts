@@ -10,6 +10,7 @@ import { checkRules, RULES } from '../../../src/ledger/rules.ts'
 import type { Clock } from '../../platform/clock.ts'
 import type { AppliedBlock } from '../../store/derived.ts'
 import type { LedgerStore } from '../../store/ledger-store.ts'
+import type { Certifier } from '../finality/certifier.ts'
 import type { ValidatorClocks } from '../finality/validator-clocks.ts'
 import type { PendingEntries } from '../intake/pending-entries.ts'
 import type { Pool } from '../intake/pool.ts'
@@ -30,6 +31,7 @@ export type BlockListener = (batch: AppliedBatch) => void
 export interface BlockPipelinePorts {
   readonly store: LedgerStore
   readonly unapplied: Unapplied
+  readonly certifier: Pick<Certifier, 'apply'>
   readonly pending: Pick<PendingEntries, 'recorded'>
   readonly pool: Pick<Pool, 'size'>
   readonly clock: Pick<Clock, 'now' | 'elapsed'>
@@ -82,7 +84,7 @@ export class BlockPipeline {
     const end = metrics.applySeconds.startTimer()
     const startMs = clock.elapsed()
     const { newest } = store.members
-    await store.chain.apply(blocks)
+    await this.#ports.certifier.apply(blocks)
     end()
     metrics.steps?.applied(blocks, startMs)
     // Stops the node: it cannot judge the next block. A newer release goes on from here.

@@ -5,7 +5,6 @@
 import { Driver } from '../../../consensus/driver.ts'
 import type { Raft } from '../../../consensus/raft.ts'
 import type { BlockRef, HardState, SoftState } from '../../../consensus/types.ts'
-import { encodeMessage } from '../../../consensus/wire.ts'
 import { keyId } from '../../../src/crypto/keys.ts'
 import type { Membership } from '../../../src/ledger/membership.ts'
 import { FRAME } from '../../net/network.ts'
@@ -36,6 +35,7 @@ import type { Unapplied } from '../ordering/unapplied.ts'
 import { Following } from '../sync/following.ts'
 import { Puller } from '../sync/puller.ts'
 import { UnknownBase } from '../sync/unknown-base.ts'
+import { broadcastEncoder } from '../wire/broadcast-encoder.ts'
 import { Inbox } from './inbox.ts'
 import type { ReplicaPorts } from './ports.ts'
 
@@ -102,7 +102,13 @@ export class Parts {
     this.clocks = clocks
     this.published = opened.published
     this.pending = new PendingEntries(ports)
-    this.pipeline = new BlockPipeline(opened.logEnd, { ...ports, unapplied, clocks, pending: this.pending })
+    this.pipeline = new BlockPipeline(opened.logEnd, {
+      ...ports,
+      unapplied,
+      certifier,
+      clocks,
+      pending: this.pending,
+    })
     this.driver = this.#openDriver(ports, opened, owner, signing)
     this.admission = new Admission(
       store,
@@ -264,6 +270,7 @@ export class Parts {
       term: () => raft.term,
       tail: () => raft.tail.hash,
     })
+    const encode = broadcastEncoder()
     return new Driver(raft, {
       sign: (statement) => statements.sign(statement),
       verify: (by, statement, signature) => statements.verify(by, statement, signature),
@@ -273,7 +280,7 @@ export class Parts {
       isGenesis: (block) => statements.isGenesis(block),
       isCovered: (block, bytes) => statements.isCovered(block, bytes),
       persist: (write) => this.pipeline.persist(write),
-      send: (to, message) => void network.send(to, FRAME.raft, encodeMessage(message)),
+      send: (to, message) => void network.send(to, FRAME.raft, encode(message)),
       check: (blocks, parent) => this.pipeline.check(blocks, parent),
       apply: (blocks) => this.pipeline.apply(blocks),
       onSoftState: owner.onSoftState,
