@@ -10,6 +10,8 @@ export type IsProxy = (address: string | undefined) => boolean
 
 /** @param ranges addresses and networks, such as 10.0.0.7 and 10.0.0.0/8. Throws FormatError. */
 export function proxiesIn(ranges: readonly string[]): IsProxy {
+  // The server asks several times for each request, and a check is slow even if the list is empty.
+  if (ranges.length === 0) return () => false
   const proxies = new BlockList()
   for (const range of ranges) {
     const [, address = '', digits] = /^([^/]+)(?:\/(\d{1,3}))?$/.exec(range) ?? []

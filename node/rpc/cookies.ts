@@ -9,8 +9,10 @@ export interface CookieRequest {
 
 /** The value of a cookie that `setCookie` has set (RFC 6265 section 4.2). */
 export function cookieIn(request: CookieRequest, name: string): string | undefined {
+  const { cookie } = request.headers
+  if (cookie === undefined) return undefined
   const start = `${nameOver(request, name)}=`
-  const found = (request.headers.cookie ?? '').split(';').find((each) => each.trimStart().startsWith(start))
+  const found = cookie.split(';').find((each) => each.trimStart().startsWith(start))
   return found?.trim().slice(start.length)
 }
 

@@ -6,10 +6,24 @@
 
 import type { FastifyRequest } from 'fastify'
 import type { RpcError } from '../api/errors.ts'
+import { BoundedMap } from '../platform/bounded-map.ts'
 import { httpRefusal } from './http-errors.ts'
+
+/** Parsing takes long, and clients use few names. */
+const recentHosts = new BoundedMap<string | undefined, string | undefined>(16)
+
+/** @param rawHeaders names and values in turn */
+export function hasSeveralHosts(rawHeaders: readonly string[]): boolean {
+  return rawHeaders.filter((text, i) => i % 2 === 0 && text.toLowerCase() === 'host').length > 1
+}
 
 /** Reads a `Host` header: the host in lower case without its port, or undefined if it is invalid. */
 export function hostOf(header: string | undefined): string | undefined {
+  if (!recentHosts.has(header)) recentHosts.set(header, parseHost(header))
+  return recentHosts.get(header)
+}
+
+function parseHost(header: string | undefined): string | undefined {
   // Such as a port above 65535. `addressOf` needs a valid address.
   if (!URL.canParse(`http://${header}`)) return undefined
   const [, bracketed, plain] = /^(?:\[([0-9a-f:.]+)\]|([^:[\]/@\s]+))(?::\d{1,5})?$/i.exec(header ?? '') ?? []

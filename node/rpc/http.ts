@@ -18,7 +18,7 @@ import type { Content } from './content.ts'
 import { countBody } from './count-body.ts'
 import type { Dispatch } from './dispatch.ts'
 import { addFiles, type Files } from './files.ts'
-import { addressOf, hostError, type IsOwnName } from './host.ts'
+import { addressOf, hasSeveralHosts, hostError, type IsOwnName } from './host.ts'
 import { headersOf, httpError, httpRefusal, JSON_TYPE } from './http-errors.ts'
 import type { RpcLimits } from './limits.ts'
 import type { Burden, Load } from './load.ts'
@@ -75,8 +75,10 @@ export async function addRoutes(app: FastifyInstance, options: RouteOptions): Pr
     options.onPath(url, config.needs)
   })
   // After the rate limit has counted the request, and before the body is read.
-  app.addHook('preParsing', async (request) => {
-    if (!request.is404) demand(options.access.visitorOf(request), request.routeOptions.config.needs!)
+  app.addHook('preParsing', (request, _reply, _payload, done) => {
+    const needs = request.is404 ? 'nothing' : request.routeOptions.config.needs!
+    if (needs !== 'nothing') demand(options.access.visitorOf(request), needs)
+    done()
   })
   // First, so that an upgrade request to any other path also ends in a closed socket.
   await app.register(fastifyWebsocket, {
@@ -86,17 +88,17 @@ export async function addRoutes(app: FastifyInstance, options: RouteOptions): Pr
     preClose: closeSockets,
   })
   // RFC 9112 section 3.2 requires 400: a proxy may have routed the request by the other Host header.
-  app.addHook('onRequest', async (request, reply) => {
+  app.addHook('onRequest', (request, reply, done) => {
     // Pages of other sites and ports cannot embed what the cookie of a session opens.
     reply.header('cross-origin-resource-policy', 'same-origin')
-    if ((request.raw.headersDistinct.host?.length ?? 0) <= 1) return
+    if (!hasSeveralHosts(request.raw.rawHeaders)) return done()
     options.onCall('none', 'bad-request')
     const error = rpcError('invalid-request', 'Send one Host header.', { code: 'bad-request' })
-    return reply.code(400).type(JSON_TYPE).send(errorAnswer(error))
+    void reply.code(400).type(JSON_TYPE).send(errorAnswer(error))
   })
-  app.addHook('onRequest', async ({ raw, routeOptions }) => {
-    const isTls12 = (raw.socket as Partial<TLSSocket>).getProtocol?.() === 'TLSv1.2'
-    if (isTls12 && !routeOptions.config.acceptsTls12) throw httpRefusal('old-tls')
+  app.addHook('onRequest', (request, _reply, done) => {
+    const isTls12 = (request.raw.socket as Partial<TLSSocket>).getProtocol?.() === 'TLSv1.2'
+    done(isTls12 && !request.routeOptions.config.acceptsTls12 ? httpRefusal('old-tls') : undefined)
   })
   const errorOf = (thrown: unknown) => httpError(thrown, limits.bodyBytesMax, options.onInternalError)
   app.setErrorHandler((thrown, _request, reply) => {
@@ -132,8 +134,9 @@ export async function addRoutes(app: FastifyInstance, options: RouteOptions): Pr
       await options.access.check(request).catch((error: unknown) => unknown.set(request, error))
     })
     // After the rate limit has counted the request.
-    scope.addHook('preParsing', async (request) => {
+    scope.addHook('preParsing', (request, _reply, _payload, done) => {
       if (unknown.has(request)) throw unknown.get(request)
+      done()
     })
     scope.removeAllContentTypeParsers()
     // Passes the bytes on unparsed: the strict parser checks UTF-8 and duplicate names.
@@ -169,29 +172,29 @@ function closeSockets(this: FastifyInstance, done: () => void): void {
 
 function addRpc(scope: FastifyInstance, { dispatch, access, connections }: RouteOptions): void {
   const admit = createAdmission(scope)
-  const burdens = new WeakMap<FastifyRequest, Burden>()
+  const begun = new WeakMap<FastifyRequest, { readonly sender: Sender; readonly burden: Burden }>()
   // Each method needs a right of its own.
   const config = { needs: 'nothing' } as const
   scope.post('/rpc', {
     config,
     // Before the body is read.
-    async preParsing(request, reply, payload) {
+    preParsing(request, reply, payload, done) {
       if ((request.headers['content-encoding'] ?? 'identity').toLowerCase() !== 'identity') {
         // RFC 9110 section 12.5.3: tells the client which encodings it may use.
         reply.header('accept-encoding', 'identity')
         throw httpRefusal('wrong-content-encoding')
       }
-      const burden = connections.begin(reply.raw, senderOf(request, access))
-      burdens.set(request, burden)
-      return countBody(request, payload, burden)
+      const sender = senderOf(request, access)
+      const burden = connections.begin(reply.raw, sender)
+      begun.set(request, { sender, burden })
+      done(null, countBody(request, payload, burden))
     },
     async handler(request, reply) {
-      if (!(request.body instanceof Uint8Array)) throw httpRefusal('wrong-content-type')
-      const burden = burdens.get(request)!
+      const { sender, burden } = begun.get(request)!
       burden.awaitsNode()
-      const text = await dispatch(request.body, {
+      const text = await dispatch(takeBody(request), {
         visitor: () => access.visitorOf(request),
-        sender: senderOf(request, access),
+        sender,
         sessions: access.sessions,
         burden,
         traceparent: request.headers.traceparent,
@@ -200,8 +203,10 @@ function addRpc(scope: FastifyInstance, { dispatch, access, connections }: Route
       })
       if (text === undefined) return reply.code(204).send()
       const answer = encodeText(text)
-      connections.awaitReader(reply.raw, burden, answer.length)
-      return reply.type(JSON_TYPE).send(answer)
+      void reply.type(JSON_TYPE).send(answer)
+      // The socket takes most answers at once, and then no deadline is needed.
+      if (!reply.raw.writableFinished) connections.awaitReader(reply.raw, burden, answer.length)
+      return reply
     },
   })
   scope.route({
@@ -215,6 +220,14 @@ function addRpc(scope: FastifyInstance, { dispatch, access, connections }: Route
     },
     handler: () => undefined,
   })
+}
+
+/** Removes the body from the request, which may last until an entry is final. */
+function takeBody(request: FastifyRequest): Uint8Array {
+  const { body } = request
+  if (!(body instanceof Uint8Array)) throw httpRefusal('wrong-content-type')
+  request.body = undefined
+  return body
 }
 
 function addSocket(scope: FastifyInstance, options: RouteOptions): void {
