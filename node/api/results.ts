@@ -309,6 +309,14 @@ export const SubscriptionEvent = Type.Union([
       { height: Index, size: Index, finalSize: Index },
       { description: 'The size of the ledger on this node; sent at most once a second' },
     ),
+    pauseMs: Optional(
+      Type.Integer({
+        minimum: 0,
+        description:
+          'Present while the node is too busy to keep all subscribers current: about how often it sends new progress. ' +
+          'When this changes, the node repeats the last progress with it',
+      }),
+    ),
     ...next,
   }),
 ])

@@ -14,20 +14,22 @@ import { WAIT_MS_DEFAULT } from '../api/limits.ts'
 import type { LedgerService, OnRead } from '../kernel/service.ts'
 import { systemClock } from '../platform/clock.ts'
 import { Pacer } from '../platform/pacer.ts'
-import type { Content } from './content.ts'
-import type { Caller } from './context.ts'
+import type { Content, OnShow } from './content.ts'
+import type { CallContext, Caller } from './context.ts'
 import { CALL_ID_CHARS_MAX, type RpcLimits } from './limits.ts'
 import { overloaded } from './load.ts'
 import type { Method } from './method.ts'
 import { demand, readingScope, unauthorized, type Visitor } from './roles.ts'
+import { type SharedResult, SharedResults } from './shared-results.ts'
 import { compileParams, type ParamsCheck } from './validate.ts'
 
 /** Answers one message. Resolves to undefined if it held only notifications. Never throws. */
 export type Dispatch = (message: Uint8Array | string, caller: Caller) => Promise<string | undefined>
 
 export interface DispatchOptions {
-  readonly service: Pick<LedgerService, 'barrier'>
-  readonly contentFor: (visitor: Visitor) => Content
+  readonly service: Pick<LedgerService, 'barrier' | 'view'>
+  readonly contentFor: (visitor: Visitor, onShow: OnShow) => Content
+  readonly onShow: OnShow
   readonly methods: readonly Method[]
   readonly limits: RpcLimits
   /** Called for every call. `method` is `none` if no method has that name; `outcome` is `ok` or an error code. */
@@ -49,6 +51,7 @@ interface Call {
 export function createDispatch({
   service,
   contentFor,
+  onShow,
   methods,
   limits,
   onCall,
@@ -58,7 +61,11 @@ export function createDispatch({
   for (const method of methods) table.set(method.name, { ...method, check: compileParams(method.params) })
 
   const pacer = new Pacer(systemClock, SUBMISSIONS_PER_TURN)
+  const inTurn = (answered: string | undefined) => pacer.turn().then(() => answered)
+  const shared = new SharedResults(service, systemClock)
 
+  // The functions that have the parameters return promises instead of awaiting them. So they end, and a submission does not
+  // keep its parsed message in memory until it is final.
   return async (text, context) => {
     let message: ParsedTwice
     try {
@@ -69,13 +76,12 @@ export function createDispatch({
     const { value, exact } = message
     keepLongIds(value, exact)
     // Submissions come in bursts, and so do their answers: a certificate ends the wait of hundreds of clients.
-    const isPaced = [value].flat().some(isWaitingCall)
+    const isPaced = Array.isArray(value) ? value.some(isWaitingCall) : isWaitingCall(value)
     if (isPaced) await pacer.turn()
-    const answered = await (Array.isArray(value)
+    const answered = Array.isArray(value)
       ? answerBatch(value, () => exact() as Json[], context)
-      : answer(value, exact, context, () => context.admit(1)))
-    if (isPaced) await pacer.turn()
-    return answered
+      : answer(value, exact, context, () => context.admit(1))
+    return isPaced ? answered.then(inTurn) : answered
   }
 
   async function answerBatch(
@@ -135,26 +141,37 @@ export function createDispatch({
       return failure(rpcError('invalid-request', errorMessage(error)), callId(value))
     }
     const method = table.get(call.method)
+    return respond(method, call.id, context, run(method, call, exact, context, admit))
+  }
+
+  async function respond(
+    method: Method | undefined,
+    id: CallId | undefined,
+    { burden }: Caller,
+    running: Promise<string>,
+  ): Promise<string | undefined> {
     const name = method?.name ?? 'none'
     try {
-      await admit?.()
-      const text = await run(method, call, exact, context)
-      context.burden.hold(text.length, method?.reads ? undefined : 'few')
+      const result = await running
+      burden.hold(result.length, method?.reads ? undefined : 'few')
       onCall(name, 'ok')
-      return call.id === undefined ? undefined : text
+      return id === undefined ? undefined : `{"jsonrpc":"2.0","result":${result},"id":${JSON.stringify(id)}}`
     } catch (thrown) {
       const error = publicError(thrown) ?? internalError(onInternalError(name, thrown))
       onCall(name, error.code)
-      return call.id === undefined ? undefined : errorAnswer(error, call.id)
+      return id === undefined ? undefined : errorAnswer(error, id)
     }
   }
 
+  /** Resolves to the result as JSON. */
   async function run(
     method: (Method & { check: ParamsCheck }) | undefined,
     call: Call,
     exact: () => Json,
     caller: Caller,
+    admit?: () => Promise<void>,
   ): Promise<string> {
+    await admit?.()
     if (method === undefined) {
       const name = JSON.stringify(call.method.slice(0, 64))
       throw rpcError('method-not-found', `There is no method ${name}; rpc.discover lists all.`)
@@ -171,21 +188,54 @@ export function createDispatch({
       if (visitor.account) return visitor.account
       throw unauthorized()
     }
-    const context = { ...caller, principal, scope: readingScope(visitor), content: contentFor(visitor) }
-    const handle = async (onRead: OnRead) => {
-      const result = await method.handle(params, { ...context, onRead })
-      // Serialised here, so that a result that is not JSON fails only this call.
-      const text = JSON.stringify({ jsonrpc: '2.0', result, id: call.id })
-      onRead(text.length)
-      return text
+    const scope = readingScope(visitor)
+    const context = { ...caller, principal, scope, content: contentFor(visitor, onShow), onRead: ignore }
+    const handle = (own?: Partial<CallContext>) =>
+      resultOf(method.handle(params, { ...context, ...own }), own?.onRead)
+    if (!method.reads) return handle()
+    if (!method.isShared || !visitor.isPage) {
+      return caller.burden.read((onRead) => handle({ onRead }), method.isLookup)
     }
-    return method.reads ? caller.burden.read(handle) : handle(() => {})
+    return runShared(shared.keyOf(method.name, params, scope), visitor, caller, handle)
+  }
+
+  async function runShared(
+    key: string,
+    visitor: Visitor,
+    { burden }: Caller,
+    handle: (own: Partial<CallContext>) => Promise<string>,
+  ): Promise<string> {
+    const compute = async (onRead: OnRead): Promise<SharedResult> => {
+      const shown: string[] = []
+      const content = contentFor(visitor, async (_, ids) => void shown.push(...ids()))
+      return { text: await handle({ onRead, content }), shown }
+    }
+    let isOwn = false
+    // A result is offered only once its turn has come, so that nobody waits in the queue of another caller.
+    const { text, shown } = await (shared.find(key) ??
+      burden.read((onRead) => {
+        const found = shared.find(key)
+        isOwn = found === undefined
+        return found ?? shared.share(key, compute(onRead))
+      }))
+    if (!isOwn) await burden.pay(text.length)
+    if (shown.length > 0) await onShow(visitor, () => shown)
+    return text
   }
 
   function failure(error: RpcError, id: CallId = null): string {
     onCall('none', error.code)
     return errorAnswer(error, id)
   }
+}
+
+const ignore = () => {}
+
+/** Serialised for each call, so that a result that is not JSON fails only that call. */
+async function resultOf(handled: unknown, onRead: OnRead = ignore): Promise<string> {
+  const text = JSON.stringify(await handled)
+  onRead(text.length)
+  return text
 }
 
 /** The parameters with the numbers of those called `names` as the client wrote them. */

@@ -2,18 +2,21 @@
  * Limits the reads and the memory that callers can cost the node.
  *
  * Reads take turns between callers, a few at a time. Each read costs the bytes that it reads and answers. A token
- * bucket of `costPerSecond` pays for them, so that most of the node's time is left for ordering.
+ * bucket of `costPerSecond` pays for them, so that most of the node's time is left for ordering. Lookups, such as
+ * proofs, have a queue of their own, so that they never wait for a search.
  *
  * The bytes of a message count as held from its body until the client has taken the answer. Beyond a limit, calls end
  * with `overloaded`.
  */
 
 import { type OnRead, type Sender, ServiceError } from '../kernel/service.ts'
-import { type Clock, sleep } from '../platform/clock.ts'
+import { type Clock, nextTurn, sleep } from '../platform/clock.ts'
 import { FairQueue, type FairQueueLimits } from '../platform/fair-queue.ts'
+import { Pacer } from '../platform/pacer.ts'
+import { quickReads } from '../store/quick-reads.ts'
 
 export interface LoadLimits {
-  /** Concurrent reads, and reads that wait for their turn. */
+  /** Concurrent reads, and reads that wait for their turn: of lookups, and again of the others. */
   readonly turns: FairQueueLimits
   /** Cost of all reads, in bytes: the steady rate, and the burst after a pause. Notifications have their own limit. */
   readonly costPerSecond: number
@@ -38,7 +41,9 @@ const RETRY_AFTER_MS = 1_000
 /** Accounts for the reads and the memory of one message. */
 export interface Burden {
   /** Runs `work` when its turn comes. `work` reports its cost in bytes. Throws ServiceError overloaded. */
-  read<T>(work: (onRead: OnRead) => Promise<T>): Promise<T>
+  read<T>(work: (onRead: OnRead) => Promise<T>, isLookup?: boolean): Promise<T>
+  /** Pays for a result that needed no read, and resolves when the budget allows to go on. */
+  pay(bytes: number): Promise<void>
   /**
    * Counts further bytes as held. Throws ServiceError overloaded if there is no room, unless they are `few`: an
    * overloaded node still answers an operator's short status calls.
@@ -74,6 +79,8 @@ export class Load {
   readonly #limits: LoadLimits
   readonly #clock: Pick<Clock, 'elapsed' | 'after' | 'soon'>
   readonly #turns: FairQueue
+  readonly #lookups: FairQueue
+  readonly #lookupPacer: Pacer
   /** By caller name. Each holder keeps its messages in order of arrival. */
   readonly #callers = new Map<string, Holder>()
   #bytes = 0
@@ -86,6 +93,8 @@ export class Load {
     this.#limits = limits
     this.#clock = clock
     this.#turns = new FairQueue(overloaded, limits.turns)
+    this.#lookups = new FairQueue(overloaded, limits.turns)
+    this.#lookupPacer = new Pacer(clock, limits.turns.atOnce)
     this.#budget = limits.costBurst
     this.#filledMs = clock.elapsed()
   }
@@ -104,7 +113,8 @@ export class Load {
     this.#makeRoom(caller, RESERVE_BYTES)
     this.#add(held, bytes)
     return {
-      read: (work) => this.#read(held, work),
+      read: (work, isLookup = false) => this.#read(held, work, isLookup),
+      pay: (cost) => this.#payForRead(cost),
       hold: (more, few) => {
         if (!few) this.#makeRoom(caller, 0, held)
         this.#add(held, more)
@@ -119,26 +129,29 @@ export class Load {
     }
   }
 
-  #read<T>(held: Held, work: (onRead: OnRead) => Promise<T>): Promise<T> {
+  #read<T>(held: Held, work: (onRead: OnRead) => Promise<T>, isLookup: boolean): Promise<T> {
+    const queue = isLookup ? this.#lookups : this.#turns
     const { name, known, connection } = held.caller
     let cost = 0
     return new Promise((resolve, reject) => {
       const turn = async () => {
-        // Lets pending input events run first.
-        await new Promise<void>((go) => this.#clock.soon(go))
+        // Lets pending input events run first, except before the first few lookups of a turn.
+        await (isLookup ? this.#lookupPacer.turn() : nextTurn(this.#clock))
         if (held.gone) return reject(overloaded())
-        await work((bytes) => {
-          cost += bytes
-        }).then(resolve, reject)
-        await this.#payForRead(Math.max(cost, READ_COST_MIN))
+        const read = () =>
+          work((bytes) => {
+            cost += bytes
+          })
+        await (isLookup ? quickReads.reserved(read) : read()).then(resolve, reject)
+        await this.#payForRead(cost)
       }
-      this.#turns.run({ name, known, part: connection }, 0, turn).catch(reject)
+      queue.run({ name, known, part: connection }, 0, turn).catch(reject)
     })
   }
 
   /** Resolves when the next read may start. */
   async #payForRead(cost: number): Promise<void> {
-    this.#spend(cost)
+    this.#spend(Math.max(cost, READ_COST_MIN))
     const waitMs = (-this.#budget / this.#limits.costPerSecond) * 1_000
     if (waitMs >= 1) await sleep(this.#clock, Math.ceil(waitMs))
   }

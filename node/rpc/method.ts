@@ -20,6 +20,13 @@ export interface Method<P extends TObject = TObject, R extends TSchema = TSchema
   readonly waits?: true
   /** Reads from the store or has a long answer. Such calls take turns (load.ts); all others run at once. */
   readonly reads?: true
+  /** With `reads`: it needs only a few records, so it does not queue behind searches. */
+  readonly isLookup?: true
+  /**
+   * With `reads`: pages may share its results (shared-results.ts). A result must depend on the caller only through `scope`
+   * and `content`.
+   */
+  readonly isShared?: true
   /**
    * Names parameters whose numbers arrive as SpelledNumber where a double would change them. It costs more than parsing, so
    * it is not for strangers.

@@ -79,6 +79,7 @@ export function ledgerMethods(service: LedgerService): readonly Method[] {
       errors: ['not-found', 'unavailable'],
       needs: 'read',
       reads: true,
+      isLookup: true,
       async handle({ id, index }, { content }) {
         if ((id === undefined) === (index === undefined)) {
           throw rpcError('invalid-params', 'Give exactly one of "id" and "index".')
@@ -115,6 +116,7 @@ export function ledgerMethods(service: LedgerService): readonly Method[] {
       errors: ['not-found', 'not-final', 'unavailable'],
       needs: 'read',
       reads: true,
+      isLookup: true,
       handle: ({ id, since }, { content }) => content.bundle(id, since),
     }),
     method({
@@ -135,6 +137,7 @@ export function ledgerMethods(service: LedgerService): readonly Method[] {
       errors: ['not-final'],
       needs: 'read',
       reads: true,
+      isLookup: true,
       handle: () => service.checkpoint(),
     }),
     method({
@@ -161,6 +164,7 @@ export function ledgerMethods(service: LedgerService): readonly Method[] {
       errors: ['not-found'],
       needs: 'read',
       reads: true,
+      isLookup: true,
       async handle({ index, size }) {
         if (index >= size) throw rpcError('invalid-params', '"index" must be less than "size".')
         return { hashes: await service.inclusion(index, size) }
@@ -174,6 +178,7 @@ export function ledgerMethods(service: LedgerService): readonly Method[] {
       errors: ['not-found'],
       needs: 'read',
       reads: true,
+      isLookup: true,
       async handle({ from, to }) {
         if (from > to) throw rpcError('invalid-params', '"from" must not exceed "to".')
         return { hashes: await service.consistency(from, to) }

@@ -1,8 +1,10 @@
 /**
- * Tells subscribers how long the ledger is. Pages ask for more when they hear of it, so not all hear of it at once. Then
- * hundreds of open pages can be live without slowing the ledger.
+ * Tells subscribers how long the ledger is. A page refreshes when it is told, so the number of subscribers that are told in
+ * a second follows the node's spare time. If that makes them wait long, all of them learn so at once (`pauseMs`).
  */
 import type { LedgerService } from '../kernel/service.ts'
+import { type Clock, systemClock } from '../platform/clock.ts'
+import { spareTime } from '../platform/utilization.ts'
 
 interface Subscriber {
   /** Of the subscription. */
@@ -10,44 +12,96 @@ interface Subscriber {
   readonly deliver: (text: string) => void
 }
 
+interface Told {
+  /** Members of the event, as JSON. */
+  readonly progress: string
+  readonly pauseMs: number | undefined
+}
+
 const EVERY_MS = 1_000
-/** Subscribers that are told at a time, beside the new ones. */
-const AT_ONCE = 10
+/** Subscribers that are told in a second, besides the new ones. A refresh of the Overview takes the node about 10 ms. */
+const RATE = { saturated: 2, idle: 40 }
+/** So many are told together, so that their pages can share results (shared-results.ts). */
+const GROUP = 10
+/** A wait up to this is not announced: pages refresh no faster anyway. */
+const LIVE_MS = 5_000
+/** Nobody waits longer. */
+const PAUSE_MS_MAX = 60_000
+/** The pauses that are announced. They are few, because each change is sent to everybody. */
+const PAUSES_MS = [15_000, 30_000]
 
 export class Progress {
   readonly #service: Pick<LedgerService, 'view'>
-  /** What each subscriber was told last, first an empty text. Those that were told longest ago come first. */
-  readonly #told = new Map<Subscriber, string>()
-  #timer: NodeJS.Timeout | undefined
+  readonly #clock: Pick<Clock, 'every'>
+  readonly #spareTime: () => number
+  /** What each subscriber was told last. Those whose progress is oldest come first. */
+  readonly #told = new Map<Subscriber, Told | undefined>()
+  /** The number of subscribers that may be told now. */
+  #budget = 0
+  /** What the budget grows by in a second. */
+  #rate = 0
+  #stop: (() => void) | undefined
 
-  constructor(service: Pick<LedgerService, 'view'>) {
+  constructor(
+    service: Pick<LedgerService, 'view'>,
+    clock: Pick<Clock, 'every'> = systemClock,
+    spare: () => number = spareTime,
+  ) {
     this.#service = service
+    this.#clock = clock
+    this.#spareTime = spare
   }
 
   add(subscriber: Subscriber): void {
-    this.#told.set(subscriber, '')
-    this.#timer ??= setInterval(() => this.#tell(), EVERY_MS).unref()
+    this.#told.set(subscriber, undefined)
+    this.#stop ??= this.#clock.every(EVERY_MS, () => this.#tell())
   }
 
   remove(subscriber: Subscriber): void {
     this.#told.delete(subscriber)
     if (this.#told.size > 0) return
-    clearInterval(this.#timer)
-    this.#timer = undefined
+    this.#stop?.()
+    this.#stop = undefined
   }
 
   #tell(): void {
     const { height, size, finalSize } = this.#service.view().status
-    const event = JSON.stringify({ topic: 'progress', progress: { height, size, finalSize }, next: size })
-    const late = [...this.#told].filter(([, told]) => told !== event)
-    const isNew = ([, told]: readonly [Subscriber, string]) => told === ''
-    const others = late.filter((each) => !isNew(each)).slice(0, AT_ONCE)
-    for (const [subscriber] of [...late.filter(isNew), ...others]) {
+    const progress = `"progress":${JSON.stringify({ height, size, finalSize })},"next":${size}`
+    const all = [...this.#told]
+    const late = all.filter(([, told]) => told && told.progress !== progress).map(([each]) => each)
+    const least = Math.max(RATE.saturated, (late.length * EVERY_MS) / PAUSE_MS_MAX)
+    const affordable = Math.max(least, RATE.idle * this.#spareTime())
+    // The rate rises gradually, because growth after a quiet time is often the start of a burst.
+    this.#rate = Math.min(affordable, Math.max(least, Math.min(2 * this.#rate, late.length)))
+    const due = new Set(late.slice(0, this.#spend(late.length)))
+    const pauseMs = announced((late.length / affordable) * EVERY_MS)
+    for (const [subscriber, told] of all) {
       // A socket that closes while it is told takes its other subscriptions with it.
-      if (!this.#told.delete(subscriber)) continue
-      this.#told.set(subscriber, event)
-      const params = `{"subscription":${JSON.stringify(subscriber.id)},"event":${event}}`
-      subscriber.deliver(`{"jsonrpc":"2.0","method":"subscription","params":${params}}`)
+      if (!this.#told.has(subscriber)) continue
+      if (!told || due.has(subscriber)) {
+        this.#told.delete(subscriber)
+        this.#send(subscriber, { progress, pauseMs })
+      } else if (told.pauseMs !== pauseMs) this.#send(subscriber, { progress: told.progress, pauseMs })
     }
   }
+
+  /** Returns how many of the late subscribers are told now. */
+  #spend(late: number): number {
+    const budget = Math.min(this.#budget, GROUP) + this.#rate
+    const count = budget < Math.min(late, GROUP) ? 0 : Math.min(late, Math.floor(budget))
+    this.#budget = budget - count
+    return count
+  }
+
+  #send(subscriber: Subscriber, told: Told): void {
+    this.#told.set(subscriber, told)
+    const pause = told.pauseMs === undefined ? '' : `,"pauseMs":${told.pauseMs}`
+    const event = `{"topic":"progress",${told.progress}${pause}}`
+    const params = `{"subscription":${JSON.stringify(subscriber.id)},"event":${event}}`
+    subscriber.deliver(`{"jsonrpc":"2.0","method":"subscription","params":${params}}`)
+  }
+}
+
+function announced(waitMs: number): number | undefined {
+  return waitMs <= LIVE_MS ? undefined : (PAUSES_MS.find((ms) => waitMs <= ms) ?? PAUSE_MS_MAX)
 }

@@ -99,8 +99,16 @@ export async function createServer(options: ServerOptions): Promise<Server> {
   const onShow: OnShow = async (visitor, ids) => {
     for (const tell of options.onShow ?? []) await tell(visitor, ids)
   }
-  const content = (visitor: Visitor) => contentFor(visitor, service, onShow)
-  const dispatch = createDispatch({ service, contentFor: content, methods, limits, onCall, onInternalError })
+  const content = (visitor: Visitor, tell = onShow) => contentFor(visitor, service, tell)
+  const dispatch = createDispatch({
+    service,
+    contentFor: content,
+    onShow,
+    methods,
+    limits,
+    onCall,
+    onInternalError,
+  })
   const hub = createHub(service, (err) => logger.error({ err }, 'an event was not delivered'), onShow)
 
   const http = {

@@ -18,7 +18,7 @@ describe('reads on the calling thread', () => {
     const nextTurn = () => {
       for (const fn of due.splice(0)) fn()
     }
-    return { isQuick, nextTurn }
+    return { quick, isQuick, nextTurn }
   }
 
   it('end for this turn after one that was slow, also if it has failed', async () => {
@@ -29,6 +29,15 @@ describe('reads on the calling thread', () => {
     assert.equal(await isQuick(0.1), false)
     nextTurn()
     assert.equal(await isQuick(0.1), true)
+  })
+
+  it('go on for a proof after others have used up the turn, within a limit', async () => {
+    const { quick, isQuick } = open()
+    await isQuick(8)
+    const proof = () => quick.reserved(async () => [await isQuick(3), await isQuick(3)])
+    assert.deepEqual(await proof(), [true, true])
+    assert.equal(await isQuick(0.1), false)
+    assert.deepEqual([...(await proof()), ...(await proof())], [true, true, false, false])
   })
 
   it('are few in a turn, even if they take no time', async () => {

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { derivedFolder } from '../../kernel/cursors.ts'
 import { nextTurn } from '../../platform/clock.ts'
 import { systemCode } from '../../platform/system-code.ts'
+import { spareTime } from '../../platform/utilization.ts'
 import { feature } from '../../plugin/feature.ts'
 import { EventIndex } from './event-index.ts'
 import { Indexer } from './indexer.ts'
@@ -31,7 +32,7 @@ export const counts = feature({
       pause: () => nextTurn(clock),
     }
     const index = new EventIndex(ports, store)
-    const indexer = new Indexer(index, { clock, logger, dropCache: () => store.trimCache(0) })
+    const indexer = new Indexer(index, { clock, logger, spareTime, dropCache: () => store.trimCache(0) })
     kernel.onPruned((height, entries) => indexer.pruned(height, entries))
     return {
       methods: countMethods(kernel, index, indexer),

@@ -5,8 +5,11 @@ import { type Clock, nextTurn } from '../../platform/clock.ts'
 import type { Logger } from '../../platform/logger.ts'
 import type { EventIndex } from './event-index.ts'
 
-/** Of the time of one core: while a call waits for the index or has lately, and otherwise. */
-const SHARE = { inUse: 1 / 2, unused: 1 / 32 }
+/**
+ * Of the time of one core: while a call waits for the index or has lately; the same if only pages ask a saturated node, which
+ * say how far the index has come; and otherwise.
+ */
+const SHARE = { inUse: 1 / 2, watched: 1 / 16, unused: 1 / 32 }
 const IN_USE_MS = 10_000
 /** Shorter pauses are saved up. */
 const PAUSE_MS_MIN = 20
@@ -21,12 +24,15 @@ export interface IndexerPorts {
   readonly clock: Clock
   readonly logger: Logger
   readonly dropCache: () => void
+  /** Of the event loop, from 0 to 1. */
+  readonly spareTime: () => number
 }
 
 export class Indexer {
   readonly #index: EventIndex
   readonly #ports: IndexerPorts
   #askedMs = Number.NEGATIVE_INFINITY
+  #askedByProgramMs = Number.NEGATIVE_INFINITY
   #prunedMs = Number.NEGATIVE_INFINITY
   #wake: (() => void) | undefined
   /** Is told after each step. */
@@ -48,11 +54,13 @@ export class Indexer {
     await this.#running
   }
 
-  /** Resolves when the index covers so many leaves, or after a short time. */
-  async reach(size: number): Promise<void> {
+  /** Resolves when the index covers so many leaves, or after a short time. A page does not wait for a saturated node. */
+  async reach(size: number, isPage: boolean): Promise<void> {
     const { clock } = this.#ports
     this.#askedMs = clock.elapsed()
-    if (this.#index.indexed >= size) return
+    if (!isPage) this.#askedByProgramMs = this.#askedMs
+    // Waking the indexer would cut short the pause that keeps it within its share.
+    if (this.#index.indexed >= size || (isPage && this.#ports.spareTime() === 0)) return
     await new Promise<void>((resolve) => {
       const end = () => {
         cancel()
@@ -80,8 +88,7 @@ export class Indexer {
       let pauseMs = POLL_MS
       try {
         const hasWorked = await this.#index.step(startedMs - this.#prunedMs > PRUNING_MS)
-        const share = clock.elapsed() - this.#askedMs < IN_USE_MS ? SHARE.inUse : SHARE.unused
-        owedMs += (clock.elapsed() - startedMs) * (1 / share - 1)
+        owedMs += (clock.elapsed() - startedMs) * (1 / this.#share() - 1)
         // A call may have come in after the step had found nothing to do.
         if (hasWorked || this.#waiting.size > 0) pauseMs = Math.min(owedMs, POLL_MS)
         backoff.reset()
@@ -98,6 +105,14 @@ export class Indexer {
         await this.#sleep(pauseMs)
       }
     }
+  }
+
+  #share(): number {
+    const { clock, spareTime } = this.#ports
+    const isSaturated = spareTime() === 0
+    const isRecent = (ms: number) => clock.elapsed() - ms < IN_USE_MS
+    if (!isRecent(this.#askedMs)) return SHARE.unused
+    return isSaturated && !isRecent(this.#askedByProgramMs) ? SHARE.watched : SHARE.inUse
   }
 
   #sleep(ms: number): Promise<void> {

@@ -23,9 +23,9 @@ export function countMethods(
   index: SearchPorts['index'],
   indexer: Pick<Indexer, 'reach'>,
 ): Method[] {
-  const run = async (selection: Selection, collector: Collector, { onRead }: CallContext) => {
+  const run = async (selection: Selection, collector: Collector, { onRead, visitor }: CallContext) => {
     const { size } = kernel.reader.view().status
-    await indexer.reach(size)
+    await indexer.reach(size, visitor().isPage)
     const coverage = await search({ index, clock: kernel.clock, onRead }, selection, collector)
     return { size, ...coverage, ...(selection.mixed > 0 && { mixed: selection.mixed }) }
   }
@@ -38,6 +38,7 @@ export function countMethods(
       errors: [],
       needs: 'read',
       reads: true,
+      isShared: true,
       async handle(params, context) {
         const access = { scope: context.scope, withheld: await kernel.sensitiveIndexes() }
         const selection = new Selection(checked(params), access)
@@ -54,6 +55,7 @@ export function countMethods(
       errors: ['unavailable'],
       needs: 'read',
       reads: true,
+      isShared: true,
       async handle(params: Static<typeof ListParams>, context) {
         const { limit = QUERY_LIMIT_DEFAULT, cursor } = params
         // Nothing is withheld: the entries pass `content`, which records the read of a sensitive one.

@@ -132,7 +132,12 @@ export function openIndex(ledger: Ledger, kv = memoryKv(), rows = 16) {
   const [count, list] = countMethods(kernel, index, { reach: async () => {} }).map(
     ({ handle }) =>
       (params = {}, scope = undefined) =>
-        handle(params, { scope, content: readerIn(scope, reader), onRead: () => {} }),
+        handle(params, {
+          scope,
+          content: readerIn(scope, reader),
+          onRead: () => {},
+          visitor: () => ({ isPage: false }),
+        }),
   )
   const catchUp = async () => {
     while (await index.step());

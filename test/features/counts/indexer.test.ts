@@ -1,0 +1,39 @@
+/** The share of the node's time that the index of counts takes, on a manual clock. */
+import assert from 'node:assert/strict'
+import { Indexer } from '../../../node/features/counts/indexer.ts'
+
+/** The pause after a step of 100 ms, once somebody has asked. */
+async function pauseAfterStep(isPage: boolean, spare: number): Promise<number> {
+  let nowMs = 0
+  const pause = Promise.withResolvers<number>()
+  const clock = {
+    elapsed: () => nowMs,
+    after(ms: number) {
+      pause.resolve(ms)
+      return () => {}
+    },
+  }
+  const index = {
+    indexed: 0,
+    async step() {
+      nowMs += 100
+      return true
+    },
+  }
+  const indexer = new Indexer(index as never, { clock, spareTime: () => spare, dropCache() {} } as never)
+  await indexer.reach(0, isPage)
+  const stop = new AbortController()
+  indexer.start(stop.signal)
+  const ms = await pause.promise
+  stop.abort()
+  await indexer.stopped()
+  return ms
+}
+
+describe('the indexer of counts', () => {
+  it('gives way to ordering only if the node is saturated and no program asks', async () => {
+    assert.equal(await pauseAfterStep(true, 0), 1_500)
+    assert.equal(await pauseAfterStep(true, 0.5), 100)
+    assert.equal(await pauseAfterStep(false, 0), 100)
+  })
+})
