@@ -7,7 +7,7 @@ import { usePlace } from './frame/place.ts'
 import { Limits, SignedIn, SignIn } from './frame/sign-in.tsx'
 import { Badge, TrustDialog } from './frame/trust.tsx'
 import { access, loadAccess } from './ledger/access.ts'
-import { connect, lostSince, progress } from './ledger/live.ts'
+import { connect, lostSince, pauseMs, progress, refreshedMs } from './ledger/live.ts'
 import { alerts, watchAlerts } from './parts/alert-list.ts'
 import { count, localTime, timeZone } from './parts/format.ts'
 import { route } from './parts/route.ts'
@@ -40,6 +40,12 @@ function App() {
           <Notice tone="warn" role="status">
             No connection to the node since {localTime(lostSince.value)}. What you see is not current. This
             page reconnects by itself.
+          </Notice>
+        )}
+        {pauseMs.value > 0 && (
+          <Notice tone="info">
+            The node is busy, so this page refreshes only about every {pauseMs.value / 1_000} seconds. The
+            last refresh was at {localTime(refreshedMs.value)}.
           </Notice>
         )}
         {refuted.value && <Problem>{refuted.value.reason} Do not rely on what you see here.</Problem>}

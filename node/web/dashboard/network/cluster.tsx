@@ -12,8 +12,8 @@ import {
   Tile,
   useLoaded,
 } from '../components/index.ts'
+import { tick } from '../ledger/live.ts'
 import { call } from '../ledger/rpc.ts'
-import { useTick } from '../ledger/tick.ts'
 import { clusterProblems } from '../overview/problems.ts'
 import { count, duration, visible } from '../parts/format.ts'
 import { linkTo } from '../parts/route.ts'
@@ -26,9 +26,11 @@ import { Topology } from './topology.tsx'
 const BEHIND_MS = 10_000
 
 export function Cluster() {
-  const tick = useTick()
-  const { value: cluster, problem } = useLoaded((signal) => call('cluster.status', {}, { signal }), [tick])
-  const links = useLoaded(loadLinks, [tick])
+  const { value: cluster, problem } = useLoaded(
+    (signal) => call('cluster.status', {}, { signal }),
+    [tick.value],
+  )
+  const links = useLoaded(loadLinks, [tick.value])
   // Once there is a status, it stays, and the frame says since when there is no connection.
   if (!cluster) return problem ? <Problem>{visible(problem)}</Problem> : null
   return (
@@ -48,7 +50,7 @@ export function Cluster() {
           <Topology cluster={cluster} links={links.value ?? []} />
         </Card>
       </div>
-      <Performance tick={tick} />
+      <Performance tick={tick.value} />
       <Blocks />
     </>
   )

@@ -12,8 +12,8 @@ import {
   Problem,
   useLoaded,
 } from '../components/index.ts'
+import { tick } from '../ledger/live.ts'
 import { call } from '../ledger/rpc.ts'
-import { useTick } from '../ledger/tick.ts'
 import { duration, visible } from '../parts/format.ts'
 import { FibreButtons } from './fibre.tsx'
 import { chosenRange, everyStep, Ranges } from './ranges.tsx'
@@ -54,10 +54,12 @@ export async function loadLinks(signal: AbortSignal): Promise<readonly LinkView[
 }
 
 export function Links() {
-  const tick = useTick()
   const range = chosenRange()
-  const { value: links, problem } = useLoaded(loadLinks, [tick])
-  const { value: history } = useLoaded((signal) => call('qkd.history', { range }, { signal }), [tick, range])
+  const { value: links, problem } = useLoaded(loadLinks, [tick.value])
+  const { value: history } = useLoaded(
+    (signal) => call('qkd.history', { range }, { signal }),
+    [tick.value, range],
+  )
   if (!links) return problem ? <Problem>{visible(problem)}</Problem> : null
   if (!links.some(isKeyedByQkd)) {
     return (

@@ -6,13 +6,11 @@ import { type ListedEvent, listEvents } from '../ledger/events.ts'
 import { brief, visible } from '../parts/format.ts'
 import { eventLink } from '../search/addresses.ts'
 import { explore } from './links.ts'
-import type { Summary } from './summary.ts'
-
-const SHOWN = 10
+import { ACTIVITY_SHOWN, type Summary } from './summary.ts'
 
 export function Activity({ summary: { period, filter, events } }: { readonly summary: Summary }) {
   const { value, problem } = useLoaded(
-    (signal) => listEvents(filter, { limit: SHOWN, signal }),
+    (signal) => listEvents(filter, { limit: ACTIVITY_SHOWN, signal }),
     [period, events.total],
   )
   const placed = usePlaced(useMemo(() => [...new Set(value?.events.map(({ view }) => view))], [value]))

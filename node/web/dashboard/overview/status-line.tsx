@@ -1,8 +1,8 @@
 /** One line that names the worst open problem. */
 import { Icon, type Tone, useLoaded } from '../components/index.ts'
 import { may } from '../ledger/access.ts'
+import { tick } from '../ledger/live.ts'
 import { call } from '../ledger/rpc.ts'
-import { useTick } from '../ledger/tick.ts'
 import { alerts, alertsProblem } from '../parts/alert-list.ts'
 import { count, visible } from '../parts/format.ts'
 import { linkTo } from '../parts/route.ts'
@@ -32,7 +32,7 @@ export function StatusLine({ critical }: { readonly critical: number | undefined
 function useStatus(critical: number | undefined): Omit<OpenProblem, 'tone'> & { readonly tone: Tone } {
   const { value: cluster, problem } = useLoaded(
     (signal) => call('cluster.status', {}, { signal }),
-    [useTick()],
+    [tick.value],
   )
   const hasAlerts = may('read-all')
   const [worst, ...others] = openProblems({

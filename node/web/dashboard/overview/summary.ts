@@ -1,7 +1,10 @@
 /** The counts of the Overview. They are the node's claim: no proof covers a count. */
 import type { EventFilter } from '../../../api/event-filter.ts'
-import { call } from '../ledger/rpc.ts'
+import type { LedgerReader } from '../../../client/reader-types.ts'
 
+type Call = LedgerReader['call']
+
+const MINUTE_MS = 60_000
 const DAY_MS = 86_400_000
 
 /** By their name in the address, which is also the value of `since:` in a search. */
@@ -23,6 +26,10 @@ export const COUNTED = {
   refusals: { filter: { type: 'gate.refused' }, search: 'type:gate.refused' },
 } as const
 
+/** If the ledger does not grow, the counts are loaded again after so many refreshes. */
+const IDLE_TICKS = 6
+/** Events in the list of recent activity. */
+export const ACTIVITY_SHOWN = 10
 const SOURCES_SHOWN = 7
 const BARS = 48
 /** Each step narrows the range by up to `BARS` times, so three lead from a month to seconds. */
@@ -30,22 +37,28 @@ const ZOOMS_MAX = 3
 
 export type Summary = Awaited<ReturnType<typeof loadSummary>>
 
+/** Changes when the counts must be loaded again. */
+export const summaryVersion = (size: number | undefined, tick: number): string =>
+  `${size} ${Math.floor(tick / IDLE_TICKS)}`
+
 /** Without a period, it is the last week if that has events, and all time otherwise. */
-export async function loadSummary(chosen: Period | undefined, signal: AbortSignal) {
-  const first = await loadPeriod(chosen ?? '7d', signal)
-  return chosen === undefined && first.events.total === 0 ? loadPeriod('all', signal) : first
+export async function loadSummary(call: Call, chosen: Period | undefined, signal: AbortSignal) {
+  const first = await loadPeriod(call, chosen ?? '7d', signal)
+  return chosen === undefined && first.events.total === 0 ? loadPeriod(call, 'all', signal) : first
 }
 
-async function loadPeriod(period: Period, signal: AbortSignal) {
+async function loadPeriod(call: Call, period: Period, signal: AbortSignal) {
   const { ms } = PERIODS[period]
+  // In whole minutes, so that all pages make the same calls, and the node computes each result once.
+  const nowMs = Math.floor(Date.now() / MINUTE_MS) * MINUTE_MS
   const filter: EventFilter = {
     time: 'happened',
-    ...(ms && { from: new Date(Date.now() - ms).toISOString() }),
+    ...(ms && { from: new Date(nowMs - ms).toISOString() }),
   }
   const total = async (own: EventFilter) =>
     (await call('event.count', { ...filter, ...own }, { signal })).total
   const [events, deployments, failures, refusals, findings] = await Promise.all([
-    countFitted(filter, signal),
+    countFitted(call, filter, signal),
     total(COUNTED.deployments.filter),
     total(COUNTED.failures.filter),
     total(COUNTED.refusals.filter),
@@ -60,7 +73,7 @@ export function leadingEmpty(series: readonly { readonly counts: readonly number
 }
 
 /** Counts the events over time. If they fill only the end of the period, the histogram covers only that. */
-async function countFitted(filter: EventFilter, signal: AbortSignal) {
+async function countFitted(call: Call, filter: EventFilter, signal: AbortSignal) {
   const over = { by: 'phase', buckets: BARS, offsetMinutes: -new Date().getTimezoneOffset() } as const
   const facets = { facets: ['source' as const], facetLimit: SOURCES_SHOWN }
   const counted = await call('event.count', { ...filter, ...facets, histogram: over }, { signal })

@@ -1,24 +1,23 @@
 /** What happened lately, and does anything need attention? */
 import { useMemo } from 'preact/hooks'
 import { Card, Empty, Notice, PageHeader, Problem, Tabs, useLoaded } from '../components/index.ts'
-import { progress } from '../ledger/live.ts'
-import { useTick } from '../ledger/tick.ts'
+import { progress, tick } from '../ledger/live.ts'
+import { call } from '../ledger/rpc.ts'
 import { Activity } from '../overview/activity.tsx'
 import { EventsOverTime, Sources, Tiles } from '../overview/counts.tsx'
 import { StatusLine } from '../overview/status-line.tsx'
-import { loadSummary, PERIODS, type Period, type Summary } from '../overview/summary.ts'
+import { loadSummary, PERIODS, type Period, type Summary, summaryVersion } from '../overview/summary.ts'
 import { visible } from '../parts/format.ts'
 import { linkTo, route } from '../parts/route.ts'
-
-/** If the ledger does not grow, the counts are loaded again after so many ticks. */
-const IDLE_TICKS = 6
 
 export function Overview() {
   const periods = Object.keys(PERIODS) as Period[]
   const chosen = periods.find((each) => each === route.value.query.get('since'))
-  const tick = useTick()
-  const version = useMemo(() => `${progress.peek()?.size} ${Math.floor(tick / IDLE_TICKS)}`, [tick])
-  const { value: summary, problem } = useLoaded((signal) => loadSummary(chosen, signal), [chosen, version])
+  const version = useMemo(() => summaryVersion(progress.peek()?.size, tick.value), [tick.value])
+  const { value: summary, problem } = useLoaded(
+    (signal) => loadSummary(call, chosen, signal),
+    [chosen, version],
+  )
   const tabs = periods.map((since) => ({
     label: PERIODS[since].label,
     href: linkTo([], { since }),

@@ -1,12 +1,8 @@
 /** The alerts of the ledger, as the node lists them. */
 import { signal } from '@preact/signals'
 import type { AlertList } from '../../../features/alerts/methods.ts'
-import { progress } from '../ledger/live.ts'
+import { tick } from '../ledger/live.ts'
 import { call } from '../ledger/rpc.ts'
-
-/** The node reads the alerts in the ledger this often. */
-const REFRESH_MS = 5_000
-const STILL_MS = 15_000
 
 /** Undefined until the node has answered. */
 export const alerts = signal<AlertList | undefined>(undefined)
@@ -18,23 +14,11 @@ export async function loadAlerts(): Promise<void> {
   alertsProblem.value = undefined
 }
 
-/** Loads them again a while after the ledger has grown, and now and then if it stalls, which is an alert, too. */
+/** Loads them now and with each refresh, even if the ledger has not grown: a stall is an alert, too. */
 export function watchAlerts(): void {
-  const load = () =>
-    void loadAlerts().catch((error: Error) => {
+  tick.subscribe(() => {
+    loadAlerts().catch((error: Error) => {
       alertsProblem.value = error.message
     })
-  load()
-  setInterval(() => {
-    if (!document.hidden) load()
-  }, STILL_MS)
-  let isWaiting = false
-  progress.subscribe(() => {
-    if (isWaiting) return
-    isWaiting = true
-    setTimeout(() => {
-      isWaiting = false
-      load()
-    }, REFRESH_MS)
   })
 }

@@ -17,9 +17,9 @@ import {
 } from '../components/index.ts'
 import { Mark, usePlaced } from '../entries/entries.tsx'
 import { evidenceOfMany } from '../ledger/evidence.ts'
+import { tick } from '../ledger/live.ts'
 import { call } from '../ledger/rpc.ts'
 import { save } from '../ledger/save.ts'
-import { useTick } from '../ledger/tick.ts'
 import { brief, count, visible } from '../parts/format.ts'
 import { linkTo, route } from '../parts/route.ts'
 import { eventLink } from '../search/addresses.ts'
@@ -33,7 +33,7 @@ const PAGE_SIZE = 10
 
 export function ReleasePage({ subject }: { readonly subject: string }) {
   // Counting is cheap, so the release is read again only when it has new events.
-  const counted = useLoaded((signal) => call('event.count', { subject: [subject] }, { signal }), [useTick()])
+  const counted = useLoaded((signal) => call('event.count', { subject: [subject] }, { signal }), [tick.value])
   const total = counted.value?.total
   const loaded = useLoaded(
     async (signal) => (total === undefined ? undefined : loadRelease(subject, signal)),

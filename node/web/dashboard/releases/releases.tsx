@@ -2,7 +2,7 @@
 import { useEffect, useState } from 'preact/hooks'
 import { Card, Empty, PageHeader, Pager, Problem, Tabs, Time, useLoaded } from '../components/index.ts'
 import { access } from '../ledger/access.ts'
-import { useTick } from '../ledger/tick.ts'
+import { tick } from '../ledger/live.ts'
 import { brief, visible } from '../parts/format.ts'
 import { linkTo, route } from '../parts/route.ts'
 import { DeploymentWarning, Verdict } from './decision.tsx'
@@ -67,7 +67,7 @@ interface ListProps {
 }
 
 function List({ view, text, linkToPage }: ListProps) {
-  const { value, problem } = useLoaded((signal) => findSubjects(view, text, signal), [useTick()])
+  const { value, problem } = useLoaded((signal) => findSubjects(view, text, signal), [tick.value])
   if (!value) return problem ? <Problem>{visible(problem)}</Problem> : <p role="status">Loading …</p>
   const { subjects, hasMore } = value
   const last = Math.max(1, Math.ceil(subjects.length / PAGE_SIZE))
