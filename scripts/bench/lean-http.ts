@@ -17,13 +17,22 @@ export function preparePost(path: string, body: string | Uint8Array, headers = '
   return Buffer.concat([Buffer.from(head), bytes])
 }
 
+export function prepareGet(path: string, headers = ''): Buffer {
+  return Buffer.from(`GET ${path} HTTP/1.1\r\nhost: localhost\r\n${headers}\r\n`)
+}
+
+export interface LeanResponse {
+  readonly status: number
+  readonly body: Buffer
+}
+
 /** One connection. `call` waits for the previous answer, and reconnects after a failure. */
 export class LeanConnection {
   readonly #host: string
   readonly #port: number
   #socket: Socket | undefined
   #received: Buffer = Buffer.alloc(0)
-  #answer: { resolve: (body: string) => void; reject: (error: Error) => void } | undefined
+  #answer: { resolve: (response: LeanResponse) => void; reject: (error: Error) => void } | undefined
 
   constructor(url: string) {
     const { hostname, port } = new URL(url)
@@ -32,7 +41,11 @@ export class LeanConnection {
   }
 
   /** Sends a prepared request. Resolves to the body of the answer, for any status. */
-  call(request: Buffer): Promise<string> {
+  async call(request: Buffer): Promise<string> {
+    return (await this.exchange(request)).body.toString()
+  }
+
+  exchange(request: Buffer): Promise<LeanResponse> {
     return new Promise((resolve, reject) => {
       this.#answer = { resolve, reject }
       this.#socket ??= this.#connect()
@@ -55,16 +68,16 @@ export class LeanConnection {
 
   #read(chunk: Buffer): void {
     this.#received = this.#received.length === 0 ? chunk : Buffer.concat([this.#received, chunk])
-    const body = bodyOf(this.#received)
-    if (body === undefined) return
-    if (body instanceof Error) {
-      this.#fail(body)
+    const response = responseOf(this.#received)
+    if (response === undefined) return
+    if (response instanceof Error) {
+      this.#fail(response)
       return
     }
     const answer = this.#answer
     this.#received = Buffer.alloc(0)
     this.#answer = undefined
-    answer?.resolve(body)
+    answer?.resolve(response)
   }
 
   #fail(error: Error): void {
@@ -78,6 +91,11 @@ export class LeanConnection {
 
 /** Returns the body of a complete answer; undefined if some of it is missing. */
 export function bodyOf(received: Buffer): string | Error | undefined {
+  const response = responseOf(received)
+  return response === undefined || response instanceof Error ? response : response.body.toString()
+}
+
+function responseOf(received: Buffer): LeanResponse | Error | undefined {
   const end = received.indexOf(HEAD_END)
   if (end < 0) return undefined
   const head = received.toString('latin1', 0, end)
@@ -86,7 +104,7 @@ export function bodyOf(received: Buffer): string | Error | undefined {
   if (length === undefined) return new Error(`an answer without its length: ${head.split('\r\n')[0]}`)
   const start = end + HEAD_END.length
   if (received.length < start + Number(length)) return undefined
-  return received.toString('utf8', start, start + Number(length))
+  return { status: Number(head.split(' ', 2)[1]), body: received.subarray(start, start + Number(length)) }
 }
 
 /**
@@ -106,9 +124,13 @@ export class LeanPool {
   }
 
   async call(request: Buffer): Promise<string> {
+    return (await this.exchange(request)).body.toString()
+  }
+
+  async exchange(request: Buffer): Promise<LeanResponse> {
     const connection = await this.#take()
     try {
-      return await connection.call(request)
+      return await connection.exchange(request)
     } finally {
       const next = this.#waiting.shift()
       if (next) next(connection)
