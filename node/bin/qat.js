@@ -1,9 +1,11 @@
 #!/usr/bin/env node
 /** The command `qat`. In the repository it runs the TypeScript source; a published package has only `dist`. */
 import { launch } from './launch.js'
+import { tuneModuleLoading } from './module-loading.js'
 import { IS_CHECKOUT } from './node-version.js'
 
 launch(process.argv.slice(1), () => {
+  tuneModuleLoading()
   import(IS_CHECKOUT ? '../app/programs/qat.ts' : '../../dist/node/app/programs/qat.js')
     .then(({ main }) => main(process.argv.slice(2)))
     .catch(brokenInstallation)

@@ -7,7 +7,7 @@ import { flushCompileCache } from 'node:module'
  * collection. Never rejects.
  */
 export async function releaseMemory(): Promise<void> {
-  // Node otherwise holds the cache in memory until exit, and never writes it if the process is killed.
+  // A process that is killed would never write the entries of its last modules.
   flushCompileCache()
   try {
     // Only the inspector offers a collection that also shrinks the heap. A session within the process opens no port.

@@ -51,7 +51,7 @@ describe('the launcher', () => {
 
   it('explains in one sentence what is missing if it finds no new Node', async () => {
     await mkdir(path('bin', 'node', 'bin'), { recursive: true })
-    for (const file of ['qat.js', 'run.js', 'launch.js', 'node-version.js']) {
+    for (const file of ['qat.js', 'run.js', 'launch.js', 'module-loading.js', 'node-version.js']) {
       await copyFile(join(BIN, file), path('bin', 'node', 'bin', file))
     }
     await writeFile(path('bin', 'package.json'), '{"type":"module"}')
@@ -82,13 +82,44 @@ describe('the launcher', () => {
 
   it('says in one sentence that an installation is broken', async () => {
     await mkdir(path('broken', 'node', 'bin'), { recursive: true })
-    for (const file of ['qat.js', 'launch.js', 'node-version.js']) {
+    for (const file of ['qat.js', 'launch.js', 'module-loading.js', 'node-version.js']) {
       await copyFile(join(BIN, file), path('broken', 'node', 'bin', file))
     }
     await writeFile(path('broken', 'package.json'), '{"type":"module"}')
     const { code, stderr } = await run([path('broken', 'node', 'bin', 'qat.js'), 'status'])
     assert.equal(code, 70)
     assert.match(stderr, /^qat: This installation is broken: [^\n]*\n$/)
+  })
+
+  it('remembers resolved modules without confusing directories, or import with require', async () => {
+    const files = {
+      'package.json': '{"exports":{"import":"./esm.mjs","require":"./cjs.cjs"}}',
+      'esm.mjs': "export default 'import'",
+      'cjs.cjs': "module.exports = 'require'",
+    }
+    for (const dir of ['a', 'b']) {
+      await mkdir(path(dir, 'node_modules', 'dual'), { recursive: true })
+      for (const [name, text] of Object.entries(files))
+        await writeFile(path(dir, 'node_modules', 'dual', name), text.replace(/'$/, ` ${dir}'`))
+      await writeFile(path(dir, 'own.mjs'), `export default 'own ${dir}'`)
+      await writeFile(
+        path(dir, 'main.mjs'),
+        `import { createRequire } from 'node:module'
+        import dual from 'dual'
+        import own from './own.mjs'
+        import first from '../a/own.mjs'
+        console.log([dual, createRequire(import.meta.url)('dual'), own, first].join())`,
+      )
+    }
+    const file = await script(
+      'both.mjs',
+      `import { tuneModuleLoading } from '${pathToFileURL(join(BIN, 'module-loading.js')).href}'
+      tuneModuleLoading()
+      await import('./a/main.mjs')
+      await import('./b/main.mjs')`,
+    )
+    const { stdout } = await run([file])
+    assert.equal(stdout, 'import a,require a,own a,own a\nimport b,require b,own b,own a\n')
   })
 
   it('forwards signals, and ends like the command', async () => {
