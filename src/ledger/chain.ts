@@ -7,6 +7,7 @@ import { fromHex, toHex } from '../bytes.ts'
 import { keyId } from '../crypto/keys.ts'
 import { FormatError, RefusedError } from '../errors.ts'
 import { ENVELOPE_SIGNATURES_MAX } from '../limits.ts'
+import { atOnce } from '../steps.ts'
 import type { Block, SealPlace } from './block.ts'
 import { adminsOf, applyChange, type Change } from './change.ts'
 import type { Envelope } from './dsse.ts'
@@ -102,8 +103,22 @@ export function checkBlock(
   block: Block,
   now: number,
   seen: (id: string) => boolean,
-  decode: (leaf: Uint8Array, place: number) => Entry = (_, place) => entryAt(block, place),
+  decode?: (leaf: Uint8Array, place: number) => Entry,
 ): CheckedBlock {
+  return atOnce(checkBlockInSteps(state, block, now, seen, decode))
+}
+
+/** Checking entries of this many bytes takes about 1 ms. */
+const STEP_BYTES = 524_288
+
+/** Like `checkBlock`, for a caller that has other work to do: it yields now and then. */
+export function* checkBlockInSteps(
+  state: ChainState,
+  block: Block,
+  now: number,
+  seen: (id: string) => boolean,
+  decode: (leaf: Uint8Array, place: number) => Entry = (_, place) => entryAt(block, place),
+): Generator<undefined, CheckedBlock> {
   const { seal, sealEnvelope } = block
   const { ledger, limits } = state.parameters
   if (seal.ledger !== ledger)
@@ -135,7 +150,9 @@ export function checkBlock(
   const ids = new Set<string>()
   const entrySignatures: (readonly SignatureCheck[])[] = []
   let changes = 0
-  const entries = block.leaves.slice(0, -1).map((leaf, i) => {
+  const entries: Entry[] = []
+  let bytes = 0
+  for (const [i, leaf] of block.leaves.slice(0, -1).entries()) {
     const entry = decode(leaf, i)
     for (const id of uniqueIds(entry)) {
       if (ids.has(id) || seen(id))
@@ -145,8 +162,12 @@ export function checkBlock(
     // The root of the seal proves its hash. The signature went with the content.
     entrySignatures.push(entry.hole ? [] : checkEntry(state, entry))
     if (entry.change) changes++
-    return entry
-  })
+    entries.push(entry)
+    bytes += leaf.length
+    if (bytes < STEP_BYTES) continue
+    bytes = 0
+    yield
+  }
   if (changes > 1) throw new RefusedError('bad-change', 'A block carries at most one membership change.')
   return { entries, sealSignature: signatureCheck(sealEnvelope, 0, proposer.nodeKey), entrySignatures }
 }

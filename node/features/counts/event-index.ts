@@ -21,7 +21,7 @@ export interface SegmentLimits {
 const SEGMENT_LIMITS: SegmentLimits = { rows: 8_192, leaves: 4_096, characters: 1_048_576 }
 /** Entries that are read at once, and events after which other work gets a turn. */
 const PAGE = 32
-const EVENTS_AT_ONCE = 64
+const EVENTS_AT_ONCE = 16
 
 export interface IndexPorts {
   readonly reader: Pick<Reader, 'query' | 'view' | 'block' | 'minimumIndex'>

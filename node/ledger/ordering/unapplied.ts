@@ -7,7 +7,7 @@ import { toHex } from '../../../src/bytes.ts'
 import type { PublicKey, SignatureSuite } from '../../../src/crypto/suite.ts'
 import { invariant, RefusedError } from '../../../src/errors.ts'
 import { type Block, decodeBlockInSteps } from '../../../src/ledger/block.ts'
-import { type ChainState, checkBlock, extend } from '../../../src/ledger/chain.ts'
+import { type ChainState, checkBlockInSteps, extend } from '../../../src/ledger/chain.ts'
 import { type Entry, entryAt, uniqueHashes, uniqueIds, verifyAll } from '../../../src/ledger/entry.ts'
 import { type Membership, orderingQuorum } from '../../../src/ledger/membership.ts'
 import { RULES, unknownRules } from '../../../src/ledger/rules.ts'
@@ -32,8 +32,8 @@ interface Base {
   readonly ids: readonly string[]
 }
 
-/** Entries that are decoded in one turn of the event loop. Each takes about 0.1 ms. */
-const READ_AT_ONCE = 8
+/** Bytes of entries that are decoded in one turn of the event loop, which takes about 1 ms. */
+const READ_BYTES_AT_ONCE = 65_536
 /** Seals of invalid blocks that are kept as possible evidence. Their sender is disconnected after that. */
 const EXAMINED_MAX = 4
 
@@ -161,9 +161,15 @@ export class Unapplied {
   /** Decodes the entries of a block, a few in each turn of the event loop, so that other work goes on meanwhile. */
   async read(block: Block): Promise<AppliedBlock> {
     const entries: Entry[] = []
+    let bytes = 0
     for (let i = 0; i < block.seal.count; i++) {
-      if (i > 0 && i % READ_AT_ONCE === 0) await nextTurn(this.#clock)
-      entries.push(this.#pool.get(toHex(block.leafHashes[i]!)) ?? entryAt(block, i))
+      if (bytes >= READ_BYTES_AT_ONCE) {
+        bytes = 0
+        await nextTurn(this.#clock)
+      }
+      const pooled = this.#pool.get(toHex(block.leafHashes[i]!))
+      entries.push(pooled ?? entryAt(block, i))
+      if (!pooled) bytes += block.leaves[i]!.length
     }
     return { block, entries }
   }
@@ -184,13 +190,14 @@ export class Unapplied {
     for (const { block, entries } of blocks) {
       // Below, the signatures show whether the admins have put these rules in force.
       if (state.membership.rules > this.#rules) break
-      const { sealSignature, entrySignatures } = checkBlock(
+      const checking = checkBlockInSteps(
         state,
         block,
         now,
         (id) => seen.has(id),
         (_, place) => entries[place]!,
       )
+      const { sealSignature, entrySignatures } = await inTurns(this.#clock, checking)
       sealers.push(sealSignature.key)
       // Admission has verified the entries of the pool.
       const unknown = entrySignatures.filter((_, i) => !this.#pool.get(entries[i]!.id))
