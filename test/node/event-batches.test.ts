@@ -156,6 +156,13 @@ describe('events for the gateway', () => {
     assert.equal(await signedAfter(99), 'idle')
     add({ id: '2' })
     assert.equal(await signedAfter(1), '1 2')
+    isLoaded = false
+    add({ id: 'just after the load' })
+    assert.equal(await signedAfter(99), '1 2')
+    await signedAfter(900)
+    add({ id: 'idle again' })
+    assert.equal(await signedAfter(10), 'idle again')
+    isLoaded = true
     add({ id: 'pending' }, 'ci', {}, { keep: true })
     assert.equal(await signedAfter(10), 'pending')
     add({ id: 'hasty' }, 'ci', {}, { timeoutMs: 30 })

@@ -1,5 +1,5 @@
 /**
- * How long an event waits for others to share its entry. An entry costs the cluster ten times as much as one more event in
+ * How long an event waits for others to share its entry. An entry costs the cluster several times as much as one more event in
  * it, so a loaded ledger responds sooner if it gets fewer entries. The window is a share of the time that ordering takes at
  * present, and so fits fast and slow machines alike. Pure.
  */
@@ -7,6 +7,11 @@ import { BoundedMap } from '../../platform/bounded-map.ts'
 
 const SHARE = 1 / 3
 const WINDOW_MS_MAX = 1_000
+/**
+ * The ledger counts as loaded for this many times the duration of ordering. The senders of one block send again together,
+ * and the first of them would otherwise find it idle and get an entry and a block of its own.
+ */
+const LOADED_FOR = 3
 /** An entry can leave the pool unnoticed, such as by the import of an archive. */
 const TIMED_MAX = 4_096
 
@@ -15,6 +20,12 @@ export class BatchWindow {
   readonly #signed = new BoundedMap<string, number>(TIMED_MAX)
   /** How long the latest entry took to be ordered. */
   #orderingMs = 0
+  #busyMs = Number.NEGATIVE_INFINITY
+
+  /** An event has come while others were under way. */
+  busy(nowMs: number): void {
+    this.#busyMs = nowMs
+  }
 
   signed(id: string, nowMs: number): void {
     this.#signed.set(id, nowMs)
@@ -28,7 +39,8 @@ export class BatchWindow {
   }
 
   /** @param timeoutMs how long the sender waits for the event to be ordered */
-  msFor(timeoutMs: number): number {
+  msFor(nowMs: number, timeoutMs: number): number {
+    if (nowMs - this.#busyMs > LOADED_FOR * this.#orderingMs) return 0
     return Math.min(SHARE * Math.min(this.#orderingMs, timeoutMs), WINDOW_MS_MAX)
   }
 }

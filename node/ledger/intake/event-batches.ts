@@ -1,7 +1,7 @@
 /**
  * The gateway signs events that arrive at the same time as one entry. While the ledger is idle, it signs an event at once.
- * Events that come while a signature is under way, or soon after it began, share the next one. While other entries wait to
- * be ordered, an event also waits for the batch window.
+ * Events that come while a signature is under way, or soon after it began, share the next one. Under load, an event also waits
+ * for the batch window.
  *
  * If the ledger cannot take an entry because of some of its events, each of these gets its own verdict, and the others go
  * into another entry.
@@ -125,9 +125,10 @@ export class EventBatches {
    */
   add(event: StampedEvent, sender: Sender, keep: boolean, timeoutMs: number): SeatedEvent {
     const { clock, hasPending } = this.#ports
-    const isIdle = this.#running === 0 && !hasPending()
-    const windowMs = keep || isIdle ? 0 : this.#window.msFor(timeoutMs)
-    const waiting = new Waiting(event, sender, keep, clock.elapsed() + windowMs)
+    const nowMs = clock.elapsed()
+    if (this.#running > 0 || this.#alarm || hasPending()) this.#window.busy(nowMs)
+    const windowMs = keep ? 0 : this.#window.msFor(nowMs, timeoutMs)
+    const waiting = new Waiting(event, sender, keep, nowMs + windowMs)
     const { name, connection: part, known } = sender
     const source = { name, known, ...(part !== undefined && { part }) }
     this.#turns.run(source, waiting.bytes, () => this.#join(waiting)).catch(waiting.fail)
