@@ -32,7 +32,8 @@ export const counts = feature({
       pause: () => nextTurn(clock),
     }
     const index = new EventIndex(ports, store)
-    const indexer = new Indexer(index, { clock, logger, spareTime, dropCache: () => store.trimCache(0) })
+    const isSaturated = () => spareTime() === 0 && kernel.reader.view().status.pending > 0
+    const indexer = new Indexer(index, { clock, logger, isSaturated, dropCache: () => store.trimCache(0) })
     kernel.onPruned((height, entries) => indexer.pruned(height, entries))
     return {
       methods: countMethods(kernel, index, indexer),

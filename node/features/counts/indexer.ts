@@ -24,8 +24,8 @@ export interface IndexerPorts {
   readonly clock: Clock
   readonly logger: Logger
   readonly dropCache: () => void
-  /** Of the event loop, from 0 to 1. */
-  readonly spareTime: () => number
+  /** Whether entries wait to be ordered, and the node has no time to spare. */
+  readonly isSaturated: () => boolean
 }
 
 export class Indexer {
@@ -60,7 +60,7 @@ export class Indexer {
     this.#askedMs = clock.elapsed()
     if (!isPage) this.#askedByProgramMs = this.#askedMs
     // Waking the indexer would cut short the pause that keeps it within its share.
-    if (this.#index.indexed >= size || (isPage && this.#ports.spareTime() === 0)) return
+    if (this.#index.indexed >= size || (isPage && this.#ports.isSaturated())) return
     await new Promise<void>((resolve) => {
       const end = () => {
         cancel()
@@ -108,11 +108,10 @@ export class Indexer {
   }
 
   #share(): number {
-    const { clock, spareTime } = this.#ports
-    const isSaturated = spareTime() === 0
+    const { clock, isSaturated } = this.#ports
     const isRecent = (ms: number) => clock.elapsed() - ms < IN_USE_MS
     if (!isRecent(this.#askedMs)) return SHARE.unused
-    return isSaturated && !isRecent(this.#askedByProgramMs) ? SHARE.watched : SHARE.inUse
+    return isSaturated() && !isRecent(this.#askedByProgramMs) ? SHARE.watched : SHARE.inUse
   }
 
   #sleep(ms: number): Promise<void> {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { Indexer } from '../../../node/features/counts/indexer.ts'
 
 /** The pause after a step of 100 ms, once somebody has asked. */
-async function pauseAfterStep(isPage: boolean, spare: number): Promise<number> {
+async function pauseAfterStep(isPage: boolean, isSaturated: boolean): Promise<number> {
   let nowMs = 0
   const pause = Promise.withResolvers<number>()
   const clock = {
@@ -20,7 +20,10 @@ async function pauseAfterStep(isPage: boolean, spare: number): Promise<number> {
       return true
     },
   }
-  const indexer = new Indexer(index as never, { clock, spareTime: () => spare, dropCache() {} } as never)
+  const indexer = new Indexer(
+    index as never,
+    { clock, isSaturated: () => isSaturated, dropCache() {} } as never,
+  )
   await indexer.reach(0, isPage)
   const stop = new AbortController()
   indexer.start(stop.signal)
@@ -32,8 +35,8 @@ async function pauseAfterStep(isPage: boolean, spare: number): Promise<number> {
 
 describe('the indexer of counts', () => {
   it('gives way to ordering only if the node is saturated and no program asks', async () => {
-    assert.equal(await pauseAfterStep(true, 0), 1_500)
-    assert.equal(await pauseAfterStep(true, 0.5), 100)
-    assert.equal(await pauseAfterStep(false, 0), 100)
+    assert.equal(await pauseAfterStep(true, true), 1_500)
+    assert.equal(await pauseAfterStep(true, false), 100)
+    assert.equal(await pauseAfterStep(false, true), 100)
   })
 })
