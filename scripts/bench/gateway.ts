@@ -25,6 +25,8 @@ interface Load {
   /** The attributes in which an event differs from the others. */
   readonly vary?: (number: number) => JsonObject
   readonly mixedBatches?: true
+  /** Multiplies the warm-up and the measured time, which must be longer than the latency of an event. */
+  readonly stretch?: number
 }
 
 /** Of the pipelines. Each event has one of each, at random. */
@@ -41,7 +43,7 @@ const LOADS: readonly Load[] = [
   { name: 'may share entries', senders: SENDERS.many },
   { name: 'one an entry', senders: SENDERS.few, vary: (number) => ({ type: `example.bench.${number}` }) },
   // As many senders as the closed loop of signed entries has, with which these are compared.
-  { name: VARIED, senders: SENDERS.many, vary: ofPipelines },
+  { name: VARIED, senders: SENDERS.many, vary: ofPipelines, stretch: 3 },
   { name: `${VARIED}, mixed batches`, senders: SENDERS.many, vary: ofPipelines, mixedBatches: true },
 ]
 
@@ -99,10 +101,11 @@ async function addMixingToken({ urls, devnet }: Bench['cluster']): Promise<strin
 }
 
 async function loopOf(
-  { cluster, line, rampSeconds }: Bench,
-  { name, senders, vary, mixedBatches }: Load,
-  seconds: number,
+  { cluster, line, ...bench }: Bench,
+  { name, senders, vary, mixedBatches, stretch = 1 }: Load,
+  usualSeconds: number,
 ): Promise<Measured> {
+  const [rampSeconds, seconds] = [stretch * bench.rampSeconds, stretch * usualSeconds]
   const what = `events of ${senders} token holders, ${name}`
   const { submit, close } = submitter(cluster.urls)
   const meter = new ClusterMeter(cluster.nodes)
