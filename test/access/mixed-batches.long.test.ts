@@ -302,6 +302,7 @@ describe('mixed batches', function () {
     assert.deepEqual([good.code, bad.code], [0, 1], good.stdout + good.stderr)
     const limited = await gate('ci', 'good')
     assert.ok(limited.code > 1, limited.stdout)
+    assert.match(limited.stderr, /may not read all entries/)
 
     const mirror = ['export', 'mirror', '--to', `file:${path('mirror')}`, '--once', ...policy()]
     await ok('admin', mirror)
@@ -315,6 +316,27 @@ describe('mixed batches', function () {
       rows.map(({ source }) => source),
       ['//org/bad', '//org/good'],
     )
+  })
+
+  it('are disclosed whole in the evidence of a report that cites one event', async () => {
+    const { id } = await together(
+      { source: '//org/bank', subject: SECRET },
+      { source: '//org/shop', type: 'deploy' },
+    )
+    const report = (out: string) => [
+      'report',
+      '--framework',
+      'soc2',
+      '--from',
+      '2020-01',
+      '--out',
+      path(out),
+      ...policy(),
+    ]
+    assert.match((await as('shop', report('refused'))).stderr, /may not read all entries/)
+    await ok('admin', report('report'))
+    const { stdout } = await qat(['verify', path('report', 'evidence.html'), '--json', ...policy()])
+    assert.ok(stdout.includes(id) && stdout.includes(SECRET), stdout)
   })
 
   it('are pruned only when all of their events have expired, and none is held', async () => {

@@ -12,7 +12,7 @@ import { github } from '../../node/sources/webhooks/connectors/github.ts'
 import { Spool } from '../../node/spool/spool.ts'
 import { summaryOf } from '../../node/spool/summary.ts'
 import type { JsonObject } from '../../src/json.ts'
-import { startCluster, type TestCluster, until } from '../support/cluster.ts'
+import { event, startCluster, type TestCluster, until } from '../support/cluster.ts'
 import { PLAIN_SECRET, samplesOf, send } from '../support/webhook-sender.ts'
 
 describe('a gateway in front of the nodes', function () {
@@ -29,7 +29,8 @@ describe('a gateway in front of the nodes', function () {
     })
     dir = cluster.dir
     const hook = { name: 'github', connector: 'github', secrets: [{ file: 'a.secret' }], source: sources[0]! }
-    await writeFile(join(dir, 'qat.yaml'), JSON.stringify({ webhooks: { hooks: [hook] } }))
+    const mixing = { ...hook, name: 'mixing', connector: 'cloudevents', mixedBatches: true }
+    await writeFile(join(dir, 'qat.yaml'), JSON.stringify({ webhooks: { hooks: [hook, mixing] } }))
     await writeFile(join(dir, 'a.secret'), PLAIN_SECRET)
     await writeKeyFile(join(dir, 'dmz.key'), 'ML-DSA-65', seed)
     gateway = await start()
@@ -115,6 +116,22 @@ describe('a gateway in front of the nodes', function () {
     const answers = await Promise.all([200, 99, 201, 202, 99, 203].map((id) => post(id)))
     assert.deepEqual(new Set(answers), new Set([202]))
     await until(async () => (await recorded()).length === before + 4)
+  })
+
+  it('signs events of several sources as one entry, if their webhook allows mixed batches', async () => {
+    const events = ['a', 'b'].map((name) =>
+      event({ source: `https://github.com/acme/${name}`, subject: 'mixed' }),
+    )
+    await fetch(`${gateway.url}/webhooks/mixing?secret=${encodeURIComponent(PLAIN_SECRET)}`, {
+      method: 'POST',
+      headers: { 'content-type': 'application/cloudevents-batch+json' },
+      body: JSON.stringify(events),
+    })
+    await until(async () => (await recorded()).filter(({ subject }) => subject === 'mixed').length === 2)
+    const { entries } = await cluster.call<{ entries: EntryView[] }>('bravo', 'entry.query', {
+      subject: 'mixed',
+    })
+    assert.equal(entries.length, 1)
   })
 
   it('records a second delivery with the key of an earlier one, and nothing for a replay', async () => {
