@@ -29,7 +29,7 @@ export const SUITES: readonly Suite[] = [
     tests: ['test/**/*.test.ts'],
     except: ['test/**/*.long.test.ts'],
     programs: ['actionlint', 'go', 'prometheus'],
-    seconds: 415,
+    seconds: 290,
     alone: true,
     maySkip: 'some tests need root, systemd, an old Node or the public test data',
   },
@@ -39,6 +39,7 @@ export const SUITES: readonly Suite[] = [
     command: script('sim', '--seeds 20 --start 1000 --threads 1'),
     seconds: 40,
   },
+  { name: 'commands', when: 'always', tests: long('commands'), seconds: 140 },
   { name: 'chaos-short', when: 'always', tests: long('chaos'), seconds: 55 },
   { name: 'liars-short', when: 'always', tests: long('liars'), seconds: 45 },
 
@@ -49,7 +50,7 @@ export const SUITES: readonly Suite[] = [
     seconds: 130,
     alone: true,
   },
-  { name: 'sim-regressions', tests: long('sim'), paths: ORDERING, seconds: 60 },
+  { name: 'sim-regressions', tests: long('sim'), paths: ORDERING, seconds: 120 },
   {
     name: 'chaos',
     command: script('chaos', '--seconds 20 --kills 3 --rate 40 --json --port 3480'),
@@ -77,9 +78,15 @@ export const SUITES: readonly Suite[] = [
   {
     name: 'access',
     tests: long('access'),
-    paths: ['node/rpc/**', 'node/features/{counts,jobs,login,sensitive}/**', 'node/cli/commands/token.ts'],
+    paths: [
+      'node/rpc/**',
+      'node/features/{counts,jobs,login,sensitive}/**',
+      'node/cli/commands/token.ts',
+      'node/ledger/intake/{batch-*,event-batches.ts}',
+      'src/ledger/audience.ts',
+    ],
     programs: ['chromium'],
-    seconds: 70,
+    seconds: 105,
   },
   {
     name: 'alerts',
@@ -96,10 +103,10 @@ export const SUITES: readonly Suite[] = [
       'node/web/**',
       'node/features/{counts,dashboard,gate,reports}/**',
       'src/light/**',
-      'scripts/build-web.ts',
+      'scripts/{build-web,bench/open-pages}.ts',
     ],
     programs: ['chromium'],
-    seconds: 385,
+    seconds: 405,
     maySkip: 'an older Chromium has no ML-DSA in WebCrypto',
   },
   {
@@ -125,7 +132,7 @@ export const SUITES: readonly Suite[] = [
     tests: long('cli'),
     paths: ['node/{api,cli,client}/**', 'node/**/commands/**', 'node/app/programs/**'],
     programs: ['shells'],
-    seconds: 45,
+    seconds: 75,
   },
   {
     name: 'client',
@@ -163,10 +170,13 @@ export const SUITES: readonly Suite[] = [
       'node/app/{explain,reload,settings}.ts',
       'node/app/commands/config.ts',
       'node/folder/config-file.ts',
+      'node/{features,sinks,sources}/*/feature.ts',
+      'node/features/list.ts',
+      'node/platform/{compile-schema,release-memory}.ts',
     ],
-    seconds: 50,
+    seconds: 60,
   },
-  { name: 'consensus', tests: long('consensus'), paths: ['consensus/**'], seconds: 300 },
+  { name: 'consensus', tests: long('consensus', 'consensus/explore'), paths: ['consensus/**'], seconds: 320 },
   { name: 'crypto', tests: long('crypto'), paths: ['{node,src}/crypto/**'], seconds: 60 },
   {
     name: 'devnet',
@@ -276,6 +286,7 @@ export const SUITES: readonly Suite[] = [
     programs: ['go', 'mongodb', 'moto', 'pgbouncer', 'postgresql'],
     seconds: 260,
   },
+  { name: 'net', tests: long('net'), paths: ['node/{links,net}/**'], seconds: 40 },
   {
     name: 'package',
     tests: long('package'),
@@ -320,7 +331,7 @@ export const SUITES: readonly Suite[] = [
       'node/{app,folder}/*archive*',
     ],
     programs: ['azurite', 'seaweedfs'],
-    seconds: 240,
+    seconds: 330,
     maySkip: MAY_NOT_MOUNT,
   },
   {
@@ -328,7 +339,7 @@ export const SUITES: readonly Suite[] = [
     tests: long('reports'),
     paths: ['node/features/reports/**', 'node/history/**', 'node/web/{report,proof-page}/**'],
     programs: ['chromium'],
-    seconds: 30,
+    seconds: 70,
   },
   {
     name: 'retention',
@@ -396,7 +407,7 @@ export const SUITES: readonly Suite[] = [
       'docs/guides/python.md',
     ],
     programs: ['go', 'python-cryptography'],
-    seconds: 60,
+    seconds: 95,
   },
   {
     name: 'webhooks',

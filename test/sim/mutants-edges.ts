@@ -72,7 +72,7 @@ export const EDGES: readonly Mutant[] = [
     file: 'node/net/frame-streams.ts',
     find: 'if (oldest && streams.size > STREAMS_PER_PEER_MAX)',
     replace: 'if (oldest && streams.size < 0)',
-    suite: 'test/net/libp2p-network.test.ts',
+    suite: 'test/net/libp2p-network.long.test.ts',
   },
   // ---- the disk
   {
@@ -159,7 +159,7 @@ export const EDGES: readonly Mutant[] = [
     file: 'node/client/submitter.ts',
     find: "needsToken = method === 'event.submit',",
     replace: 'needsToken = true,',
-    suite: 'test/cli/log.test.ts',
+    suite: 'test/commands/log.long.test.ts',
   },
   {
     why: 'signs secrets',

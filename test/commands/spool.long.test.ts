@@ -10,9 +10,9 @@ import { Spool } from '../../node/spool/spool.ts'
 import { RefusedError } from '../../src/errors.ts'
 import type { JsonObject } from '../../src/json.ts'
 import type { Entry } from '../../src/ledger/entry.ts'
+import { qat, run, scratch } from '../cli/run-qat.ts'
 import { eachEvent, HASH, type Harness, startServer, TOKEN } from '../rpc/fake-service.ts'
 import { freePorts } from '../support/free-ports.ts'
-import { qat, run, scratch } from './run-qat.ts'
 
 const WHAT = ['--source', '//ci', '--type', 'ci.build', '--subject', 'app@1']
 const ROOT = fileURLToPath(new URL('../../', import.meta.url))

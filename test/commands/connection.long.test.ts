@@ -6,9 +6,9 @@ import type { AddressInfo } from 'node:net'
 import { bearerToken, nodeAddress } from '../../node/client/connection.ts'
 import { askUntil } from '../../node/client/rpc.ts'
 import { OperationError } from '../../node/platform/operation-error.ts'
+import { qat } from '../cli/run-qat.ts'
 import { HASH, startServer, TOKEN } from '../rpc/fake-service.ts'
 import { freePorts } from '../support/free-ports.ts'
-import { qat } from './run-qat.ts'
 
 const EVENT = ['--source', '//ci', '--type', 'ci.build', '--subject', 'app@1']
 

@@ -8,10 +8,10 @@ import { policyOf } from '../../src/ledger/membership.ts'
 import { BUNDLE_FILES, makeBundle } from '../../src/light/bundle.ts'
 import { encodePolicyUpdates, type PolicyUpdate } from '../../src/light/updates.ts'
 import { printPolicy } from '../../src/notes/policy.ts'
+import { qat, scratch } from '../cli/run-qat.ts'
 import { LEDGER } from '../ledger/fixture.ts'
 import { ChangingLedger, FOUNDERS, learner, validator } from '../light/changing-ledger.ts'
 import { ENTRY, type Harness, startServer, VIEW } from '../rpc/fake-service.ts'
-import { qat, scratch } from './run-qat.ts'
 
 const LEA = learner('lea', 32)
 

@@ -17,6 +17,7 @@ import { PAYLOAD_TYPES } from '../../src/ledger/payload-types.ts'
 import { BUNDLE_FILES } from '../../src/light/bundle.ts'
 import { decodeRecords } from '../../src/light/records.ts'
 import { leafHash } from '../../src/merkle/hash.ts'
+import { qat, scratch, untilPrinted } from '../cli/run-qat.ts'
 import { LEDGER, signerOf } from '../ledger/fixture.ts'
 import { exampleBundle, LEAF } from '../light/fixture.ts'
 import {
@@ -32,7 +33,6 @@ import {
   viewAt,
 } from '../rpc/fake-service.ts'
 import { envelopeJson, until } from '../support/cluster.ts'
-import { qat, scratch, untilPrinted } from './run-qat.ts'
 
 /** Without changes of the members, a proof has no fifth file. */
 const FILES = [BUNDLE_FILES.entry, BUNDLE_FILES.proof, BUNDLE_FILES.records, BUNDLE_FILES.policy]

@@ -15,9 +15,9 @@ import { RefusedError } from '../../src/errors.ts'
 import type { JsonObject } from '../../src/json.ts'
 import { type Entry, signatureCheck, verifyAll } from '../../src/ledger/entry.ts'
 import { PAYLOAD_TYPES } from '../../src/ledger/payload-types.ts'
+import { type Ended, type RunOptions, qat as runQat, scratch } from '../cli/run-qat.ts'
 import { eachEvent, HASH, type Harness, startServer, TOKEN } from '../rpc/fake-service.ts'
 import { freePorts } from '../support/free-ports.ts'
-import { type Ended, type RunOptions, qat as runQat, scratch } from './run-qat.ts'
 
 const SEED = new Uint8Array(32).fill(9)
 const UUID = /^[0-9a-f]{8}-[0-9a-f]{4}-4[0-9a-f]{3}-[89ab][0-9a-f]{3}-[0-9a-f]{12}$/

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict'
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
 import { startNode } from '../../node/app/start.ts'
 import { BACKUP_MAGIC } from '../../node/store/backup-file.ts'
+import { qat, scratch } from '../cli/run-qat.ts'
 import { until } from '../support/cluster.ts'
 import { freeDevnetPort } from '../support/free-ports.ts'
-import { qat, scratch } from './run-qat.ts'
 
 describe('qat node backup and restore', function () {
   this.timeout(60_000)
