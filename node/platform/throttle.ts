@@ -19,6 +19,7 @@ export class Throttle {
   #endWait = () => {}
   #isResting = false
   #isWoken = false
+  #isLifted = false
   #workedMs = 0
   #burstMs = 0
 
@@ -43,7 +44,7 @@ export class Throttle {
     this.#workedMs += costMs
     this.#burstMs += costMs
     const value = await result
-    if (this.#burstMs >= BURST_MS) {
+    if (this.#burstMs >= BURST_MS && !this.#isLifted) {
       const pauseMs = Math.min(PAUSE_MS_MAX, this.#burstMs * (1 / this.#share - 1))
       this.#burstMs = 0
       await this.#wait(pauseMs)
@@ -65,6 +66,12 @@ export class Throttle {
   wake(): void {
     this.#isWoken = true
     if (this.#isResting) this.#endWait()
+  }
+
+  /** Ends the present pause of `paced`, and omits all later ones, because somebody now waits for the work. */
+  lift(): void {
+    this.#isLifted = true
+    if (!this.#isResting) this.#endWait()
   }
 
   #wait(ms: number): Promise<void> {

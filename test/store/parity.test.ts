@@ -6,7 +6,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { openLevel } from '../../node/store/level.ts'
 import { inspectFiles } from '../../node/store/level-files.ts'
-import { corruptParity } from '../../node/store/leveldb/parity.ts'
+import { readManifest } from '../../node/store/leveldb/manifest.ts'
+import { corruptParity, ParityKeeper } from '../../node/store/leveldb/parity.ts'
+import { Table } from '../../node/store/leveldb/table.ts'
 import { u64 } from '../../src/bytes.ts'
 import { refused } from '../ledger/fixture.ts'
 
@@ -65,6 +67,27 @@ describe('a store with parity', () => {
     const before = readFileSync(join(dir, table))
     await assert.rejects(records(), refused('store-damaged'))
     assert.deepEqual([readFileSync(join(dir, table)), repaired], [before, []])
+  })
+
+  it('ends a pause when it closes, and completes the parity of the table', async () => {
+    const parity = readFileSync(join(dir, named(/\.parity$/)))
+    await rm(join(dir, 'parity'), { recursive: true })
+    const paused = Promise.withResolvers<void>()
+    let nowMs = 0
+    // Each step takes a second, as on a stalled disk, and no pause ends by itself.
+    const keeper = new ParityKeeper(dir, {
+      elapsed: () => (nowMs += 1_000),
+      after() {
+        paused.resolve()
+        return () => {}
+      },
+    })
+    const table = new Table(dir, readManifest(dir).tables[0])
+    void keeper.follow([table])
+    await paused.promise
+    await keeper.close()
+    table.close()
+    assert.deepEqual(readFileSync(join(dir, named(/\.parity$/))), parity)
   })
 
   it('restores its manifest and its parity while it is open', async () => {

@@ -8,7 +8,7 @@ import { closeSync, fstatSync, fsyncSync, openSync, readFileSync, readSync, writ
 import { readdir, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
-import { systemClock } from '../../platform/clock.ts'
+import { type Clock, systemClock } from '../../platform/clock.ts'
 import { makeFolder, replaceFile } from '../../platform/durable-file.ts'
 import { systemCode } from '../../platform/system-code.ts'
 import { Throttle } from '../../platform/throttle.ts'
@@ -71,13 +71,14 @@ export async function corruptParity(directory: string): Promise<string[]> {
 /** Keeps a parity file for each table of an open store, and no others. */
 export class ParityKeeper {
   readonly #directory: string
-  readonly #throttle = new Throttle(systemClock, SHARE, new AbortController().signal)
+  readonly #throttle: Throttle
   #tables: readonly Table[] = []
   #running: Promise<void> = Promise.resolve()
   #isClosing = false
 
-  constructor(directory: string) {
+  constructor(directory: string, clock: Pick<Clock, 'after' | 'elapsed'> = systemClock) {
     this.#directory = directory
+    this.#throttle = new Throttle(clock, SHARE, new AbortController().signal)
   }
 
   /** Works in the background. A table that gets no parity, as on a full disk, gets it at the next call. */
@@ -94,6 +95,7 @@ export class ParityKeeper {
 
   close(): Promise<void> {
     this.#isClosing = true
+    this.#throttle.lift()
     return this.#running
   }
 
@@ -108,6 +110,7 @@ export class ParityKeeper {
   }
 
   async #write(name: string, table: Table): Promise<void> {
+    const { paced } = this.#throttle
     const count = Math.ceil(table.info.bytes / SECTOR_BYTES)
     const bytes = Buffer.alloc(SECTOR_BYTES + 4 * count + 4)
     const [all, sector] = [
@@ -127,23 +130,18 @@ export class ParityKeeper {
     }
     try {
       for (let first = 0; first < count; first += SECTORS_AT_ONCE) {
-        if (!table.isOpen || !(await this.#paced(() => addSectors(first)))) return
+        if (!table.isOpen || !(await paced(() => addSectors(first)))) return
       }
     } finally {
       closeSync(file)
     }
     // Afterwards, so that the parity is that of an intact table.
     const steps = table.verify()
-    for (let done = false; !done; ) done = (await this.#paced(() => steps.next())).done === true
+    for (let done = false; !done; ) done = (await paced(() => steps.next())).done === true
     if (!table.isOpen) return
     bytes.writeUInt32BE(crc32(bytes.subarray(0, -4)), bytes.length - 4)
     await makeFolder(join(this.#directory, PARITY_FOLDER), 0o755)
     await replaceFile(join(this.#directory, PARITY_FOLDER, name), bytes)
-  }
-
-  /** A store that closes does not wait for pauses. */
-  async #paced<T>(work: () => T): Promise<T> {
-    return this.#isClosing ? work() : this.#throttle.paced(work)
   }
 
   #remove(name: string): Promise<void> {
