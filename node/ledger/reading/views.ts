@@ -2,8 +2,7 @@
 import { fromUtf8, toHex } from '../../../src/bytes.ts'
 import { formatInstant, type JsonObject } from '../../../src/json.ts'
 import { decodeBlock } from '../../../src/ledger/block.ts'
-import type { Membership } from '../../../src/ledger/membership.ts'
-import { PAYLOAD_TYPES } from '../../../src/ledger/payload-types.ts'
+import { type Membership, signerName } from '../../../src/ledger/membership.ts'
 import { leafHash } from '../../../src/merkle/hash.ts'
 import type { BlockView, EntryView } from '../../api/results.ts'
 import type { BlockFacts } from '../../store/block-facts.ts'
@@ -32,11 +31,7 @@ export function entryView(
   finalSize: number,
 ): EntryView {
   const [signature] = entry.signatures as JsonObject[]
-  const keyid = String(signature!.keyid)
-  const submitter =
-    entry.payloadType === PAYLOAD_TYPES.decision
-      ? membership.adminByKeyId.get(keyid)
-      : membership.submitterByKeyId.get(keyid)
+  const submitter = signerName(membership, String(entry.payloadType), String(signature!.keyid))
   return {
     id: toHex(leafHash(leaf)),
     status: index < finalSize ? 'final' : 'ordered',
@@ -44,7 +39,7 @@ export function entryView(
     height: facts.height,
     recorded: formatInstant(facts.time),
     entry,
-    ...(submitter ? { submitter: submitter.name } : {}),
+    ...(submitter ? { submitter } : {}),
   }
 }
 
