@@ -40,34 +40,32 @@ export async function closedLoopOf(
     calls: number,
     ramp: number,
     time: number,
-    also?: Meter,
-  ): Promise<Measured> => {
+    meter?: Meter,
+  ): Promise<LoadResult> => {
     const requests = await sign(bench, what, workload, calls, 'final')
-    const meter = new ClusterMeter(cluster.nodes)
     const startMs = performance.now()
-    const result = await closedLoop({
+    return closedLoop({
       clients,
       calls: requests.length,
       rampSeconds: ramp,
       seconds: time,
-      meter: also ? both(meter, also) : meter,
+      ...(meter && { meter }),
       send: (number) => submit(requests[number]!),
       onProgress: (done) => {
         const elapsed = round((performance.now() - startMs) / 1_000)
         line.update(`${what}: ${bar(Math.min(elapsed, ramp + time), ramp + time)} s, ${done} final`)
       },
     })
-    return { result, meter }
   }
   try {
-    const probe = await runOf(
-      `${name}, first run`,
-      clients + (workload.events === 1 ? PROBE_CALLS.single : PROBE_CALLS.batch),
-      0,
-      30,
-    )
-    const perS = SPEED_UP * probe.result.perS
-    return await runOf(name, clients + perS * (rampSeconds + seconds), rampSeconds, seconds, meanwhile)
+    // Without a meter, which may wait longer for its connections to busy nodes than this run takes.
+    const probeCalls = clients + (workload.events === 1 ? PROBE_CALLS.single : PROBE_CALLS.batch)
+    const probe = await runOf(`${name}, first run`, probeCalls, 0, 30)
+    const calls = clients + SPEED_UP * probe.perS * (rampSeconds + seconds)
+    const meter = new ClusterMeter(cluster.nodes)
+    const result = await runOf(name, calls, rampSeconds, seconds, meanwhile ? both(meter, meanwhile) : meter)
+    if (result.done === 0) throw new Error(`${name}: no entry became final within the measured time`)
+    return { result, meter }
   } finally {
     close()
   }
