@@ -19,10 +19,15 @@ from ._proofs.policy import Policy
 from ._proofs.updates import Update, follow, parse_updates, update_files
 from ._proofs.verifier import verify_files
 from ._requests import Requests, response_of_node
+from ._sender import log
 from ._settings import settings
 from ._verify import File, Proof, read_policy
 
 _PAGE = 100
+_MIXED = (
+    "The result is incomplete: some of your events are in mixed batches with events outside your scope, which are "
+    "withheld. Ask for a token with a wider scope."
+)
 
 
 @dataclass(frozen=True)
@@ -70,12 +75,16 @@ def query(
         if time is not None:
             params[name] = time_text(milliseconds(time) / 1000)
     left = WHOLE_MAX if limit is None else limit
+    has_warned = False
     while left > 0:
         page = Requests(current, timeout).ask("entry.query", {**params, "order": order, "limit": min(left, _PAGE)})
         with response_of_node():
             entries = [_entry(view) for view in array(page.get("entries"), '"entries"', 0, min(left, _PAGE))]
             if "next" in page and page["next"] == params.get("cursor"):
                 raise MalformedError("It repeats a page.")
+        if page.get("mixed") and not has_warned:
+            log.warning(_MIXED)
+            has_warned = True
         yield from entries
         if "next" not in page:
             return

@@ -86,6 +86,16 @@ class Faults(unittest.TestCase):
             with self.assertRaisesRegex(qat.NodeError, message):
                 list(qat.query())
 
+    def test_query_warns_once_of_mixed_batches(self):
+        self.responses = [
+            {"result": {"entries": [], "mixed": [9], "next": "a"}},
+            {"result": {"entries": [], "mixed": [4]}},
+        ]
+        with self.assertLogs("qat_audit", "WARNING") as logged:
+            self.assertEqual(list(qat.query()), [])
+        [warning] = logged.output
+        self.assertIn("mixed batches", warning)
+
     def test_prove_rejects_another_entry_and_a_false_certificate(self):
         case = CASES["certificates/two-of-three-cosigners"]
         self.responses = [bundle(case["name"])]
