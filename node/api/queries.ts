@@ -29,6 +29,8 @@ export interface QueryPage {
   readonly next?: number
   /** For a reader with a scope: the indexes of entries that are withheld although they have a matching event in it. */
   readonly mixed?: readonly number[]
+  /** The ids of these entries. They stay inside the node. */
+  readonly mixedIds?: readonly string[]
 }
 
 /** Asks for the sources or types that the ledger has. */

@@ -28,7 +28,12 @@ export function contentFor(visitor: Visitor, reader: Content, onShow: OnShow): C
   }
   return {
     entry: (by) => show(scoped.entry(by), ({ id }) => [id]),
-    query: (query, onRead) => show(scoped.query(query, onRead), ({ entries }) => entries.map(({ id }) => id)),
+    query: (query, onRead) =>
+      show(scoped.query(query, onRead), ({ entries, mixedIds = [] }) => [
+        ...entries.map(({ id }) => id),
+        // That a withheld entry matches a subject is content, too.
+        ...(query.subject === undefined ? [] : mixedIds),
+      ]),
     bundle: (id, since) => show(scoped.bundle(id, since), () => [id]),
     // Sources and types alone are no content.
     values: (query, onRead) => scoped.values(query, onRead),

@@ -77,8 +77,13 @@ async function queryIn(
   const entries = found.slice(0, query.limit)
   const last = found.length > entries.length ? entries.at(-1)! : undefined
   const searched = last ? page.entries.slice(0, page.entries.indexOf(last)) : page.entries
-  const mixed = searched.filter((view) => isMixedMatch(view, scope, query)).map(({ index }) => index!)
-  return { ...page, entries, ...(last && { next: last.index! }), ...(mixed.length > 0 && { mixed }) }
+  const mixed = searched.filter((view) => isMixedMatch(view, scope, query))
+  return {
+    ...page,
+    entries,
+    ...(last && { next: last.index! }),
+    ...(mixed.length > 0 && { mixed: mixed.map(({ index }) => index!), mixedIds: mixed.map(({ id }) => id) }),
+  }
 }
 
 /** Only events in the scope are compared, or a query could probe the others. `text` is ignored: it spans the whole entry. */

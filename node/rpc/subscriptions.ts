@@ -5,7 +5,7 @@
  */
 import type { Claim } from '../../src/ledger/event.ts'
 import { claimsOf, type EntryFilter, matchesFilter } from '../api/entry-filter.ts'
-import type { NodeStatus } from '../api/results.ts'
+import type { EntryView, NodeStatus } from '../api/results.ts'
 import type { Topic } from '../api/topics.ts'
 import type { FeedItem, FeedKind, FollowOptions, LedgerService, Skipped } from '../kernel/service.ts'
 import type { OnShow } from './content.ts'
@@ -147,8 +147,11 @@ export function createHub(
           if (isVisible(item, subscription)) {
             if (item.kind === 'entry') await onShow(subscription.visitor(), () => [item.entry.id])
             if (!stop.signal.aborted) deliver(item, [subscription])
+          } else if (item.kind === 'entry' && isMixedFor(item.entry, subscription)) {
+            // That a withheld entry matches a subject is content, too.
+            if (filter?.subject !== undefined) await onShow(subscription.visitor(), () => [item.entry.id])
+            if (!stop.signal.aborted) announceMixed(item, [subscription])
           }
-          announceMixed(item, [subscription])
           return subscription.drained(1)
         },
       )
@@ -188,16 +191,21 @@ function isVisible(item: FeedItem, { scope }: Subscription): boolean {
   return scope === undefined || item.kind !== 'entry' || isInScope(item.entry.entry, scope)
 }
 
+function isMixedFor({ entry }: EntryView, { topics, scope, filter = {} }: Subscription): boolean {
+  if (!scope || !topics.includes('entries') || isInScope(entry, scope)) return false
+  return matchesFilter(claimsInScope(entry, scope), filter)
+}
+
 /**
  * Tells subscribers of an entry that has events that they want, and others that they may not read. It is a method of its
  * own, because clients expect an entry in each `subscription` notification of the topic.
  */
 function announceMixed(item: FeedItem, subscriptions: Iterable<Subscription>): void {
   if (item.kind !== 'entry') return
-  const { entry, index } = item.entry
-  for (const { id, topics, scope, filter = {}, deliver } of subscriptions) {
-    if (!scope || !topics.includes('entries') || isInScope(entry, scope)) continue
-    if (!matchesFilter(claimsInScope(entry, scope), filter)) continue
+  const { index } = item.entry
+  for (const subscription of subscriptions) {
+    if (!isMixedFor(item.entry, subscription)) continue
+    const { id, deliver } = subscription
     deliver(
       JSON.stringify({ jsonrpc: '2.0', method: 'subscription.mixed', params: { subscription: id, index } }),
     )

@@ -58,8 +58,10 @@ export function countMethods(
       isShared: true,
       async handle(params: Static<typeof ListParams>, context) {
         const { limit = QUERY_LIMIT_DEFAULT, cursor } = params
-        // Nothing is withheld: the entries pass `content`, which records the read of a sensitive one.
-        const selection = new Selection(checked(params), { scope: context.scope })
+        // The entries pass `content`, which records the read of a sensitive one.
+        const withheld = context.scope && (await kernel.sensitiveIndexes())
+        const access = { scope: context.scope, ...(withheld && { withheld }), getsEntries: true } as const
+        const selection = new Selection(checked(params), access)
         const latest = new Latest(selection, limit, cursor === undefined ? undefined : placeOf(cursor))
         const coverage = await run(selection, latest, context)
         return { ...(await pageOf(latest.places, limit, context)), ...coverage }

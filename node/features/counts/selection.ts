@@ -22,6 +22,8 @@ export interface Access {
   readonly scope?: { readonly sources: readonly string[]; readonly types: readonly string[] } | undefined
   /** Indexes of the entries whose content must not show in the result. */
   readonly withheld?: ReadonlySet<number>
+  /** The reader gets the selected entries, and that is recorded. So `withheld` applies only to mixed ones. */
+  readonly getsEntries?: true
 }
 
 export interface Selected {
@@ -73,11 +75,11 @@ export class Selection {
   select(segment: Segment): Selected {
     const filter = this.#filter
     const { index, flags } = segment.numbers
-    const { withheld } = this.#access
-    const isOpen = (row: number) => !withheld!.has(index[row]!)
     const { visible, hidden } = this.#inScope(segment)
+    const withheld = this.#withheldAmong(hidden)
+    const isOpen = (row: number) => !withheld!.has(index[row]!)
     const isMixed = (row: number) => hidden.has(index[row]!)
-    const openScans = filter.openCritical ? this.#openScans(segment, visible, hidden) : undefined
+    const openScans = filter.openCritical ? this.#openScans(segment, visible, hidden, withheld) : undefined
     const content = EVENT_ATTRIBUTES.filter(
       (name) => !NO_CONTENT.includes(name) && filter[name] !== undefined,
     )
@@ -102,6 +104,13 @@ export class Selection {
       rows = whole
     }
     return { rows, open: withheld?.size ? keep(rows, isOpen) : rows }
+  }
+
+  #withheldAmong(hidden: ReadonlySet<number>): ReadonlySet<number> | undefined {
+    const { withheld, getsEntries } = this.#access
+    return getsEntries && withheld?.size
+      ? new Set([...hidden].filter((index) => withheld.has(index)))
+      : withheld
   }
 
   /** The rows in the scope, and the indexes of the entries with a row outside of it, which `isInScope` hides. */
@@ -132,14 +141,19 @@ export class Selection {
   }
 
   /** The scans that are the last of their series in the ledger, and have critical findings. */
-  #openScans(segment: Segment, visible: Uint16Array, hidden: ReadonlySet<number>): ReadonlySet<number> {
+  #openScans(
+    segment: Segment,
+    visible: Uint16Array,
+    hidden: ReadonlySet<number>,
+    withheld?: ReadonlySet<number>,
+  ): ReadonlySet<number> {
     const { ids, values } = segment.text('series')
     const { index, critical, flags } = segment.numbers
     const none = values.indexOf('')
     const open = new Set<number>()
     for (const row of keep(visible, (each) => ids[each] !== none).reverse()) {
       const series = values[ids[row]!]!
-      const isUnused = flags[row]! & OTHER_SUBJECT || this.#access.withheld?.has(index[row]!)
+      const isUnused = flags[row]! & OTHER_SUBJECT || withheld?.has(index[row]!)
       if (isUnused || this.#series.has(series)) continue
       this.isPartial = this.#series.size === SERIES_MAX
       if (this.isPartial) break
