@@ -9,6 +9,7 @@ import { type RunningNode, startNode } from '../../node/app/start.ts'
 import { connect } from '../../node/client/index.ts'
 import { createClient } from '../../node/client/transport.ts'
 import { changeSettings } from '../../scripts/support/settings.ts'
+import { assertAccessible, launchChromium } from '../browser/chromium.ts'
 import { qat, scratch } from '../cli/run-qat.ts'
 import { event, type TestCluster, until } from '../support/cluster.ts'
 import { MovedClock } from '../support/moved-clock.ts'
@@ -88,6 +89,7 @@ describe('mixed batches', function () {
     for (const [name, role, scope] of [
       ['plain', 'submitter', { sources: ['//org/*'] }],
       ['shop', 'reader', { sources: ['//org/shop'] }],
+      ['lab', 'reader', { sources: ['//org/lab'] }],
       ['stranger', 'reader', { types: ['other.*'] }],
     ]) {
       tokens[name] = name
@@ -182,6 +184,40 @@ describe('mixed batches', function () {
     assert.doesNotMatch(stdout, /bank/)
   })
 
+  it('are reported by the Explorer, its files and the Overview, also if no other event matches', async function () {
+    const browser = await launchChromium()
+    if (!browser) this.skip()
+    try {
+      const page = await (await browser.newContext({ serviceWorkers: 'block' })).newPage()
+      const shows = async (path: string, text: string) => {
+        await page.goto(`${cluster.url('alpha')}/#/${path}`)
+        await page.reload()
+        await page.waitForSelector(`main >> text=${text}`)
+        assert.doesNotMatch(await page.textContent('main'), /bank|Nothing is recorded|No events/)
+      }
+      await page.goto(cluster.url('alpha'))
+      await page.fill('input[type=password]', tokens.lab)
+      await page.click('form >> text=Sign in')
+      await page.waitForSelector('text=Sign out')
+      await together({ source: '//org/bank', subject: SECRET }, { source: '//org/lab' })
+      await count('lab')
+      await shows('', 'The counts leave out 1 event')
+      await shows('explorer?q=source://org/lab', 'The result leaves out 1 event')
+      await assertAccessible(page)
+      await shows('explorer?q=specversion', 'The search leaves out events')
+
+      await submit('ci', { source: '//org/lab' })
+      await count('lab')
+      for (const search of ['source://org/lab', 'specversion']) {
+        await shows(`explorer?q=${search}`, 'Save as CSV')
+        await page.click('text=Save as CSV')
+        await page.waitForSelector('text=The file leaves out events in mixed batches')
+      }
+    } finally {
+      await browser.close()
+    }
+  })
+
   it('are announced to a subscriber with a narrower scope, from a cursor and live', async () => {
     const watch = ['watch', '--source', '//org/*', '--since', String(mixed.index)]
     const during = (child) =>
@@ -234,6 +270,38 @@ describe('mixed batches', function () {
     await until(async () =>
       JSON.stringify((await call('admin', 'sensitive.get', { id })).looks).includes('"ci"'),
     )
+  })
+
+  it('that are sensitive cannot be searched by their content without a record of the read', async () => {
+    const { id, index } = await together(
+      { source: '//org/lab', subject: 'patient' },
+      { source: '//org/bank' },
+    )
+    await call('admin', 'sensitive.mark', { id, reason: 'A test.' })
+    await count('admin')
+    const listed = async (subject: string) => (await call('lab', 'event.list', { subject })).mixed
+    assert.deepEqual([await listed('pat*'), await listed('other*')], [1, 1])
+
+    const hasRead = (name: string) =>
+      until(async () =>
+        JSON.stringify((await call('admin', 'sensitive.get', { id })).looks).includes(`"${name}"`),
+      )
+    assert.deepEqual((await call('lab', 'entry.query', { subject: 'pat*' })).mixed, [index])
+    await hasRead('lab')
+    await call('admin', 'token.add', {
+      name: 'lab2',
+      role: 'reader',
+      sources: ['//org/lab'],
+      sha256: hash('sha256', 'lab2'),
+    })
+    tokens.lab2 = 'lab2'
+    const { close } = await client('lab2').subscribe({
+      topics: ['entries'],
+      filter: { subject: 'pat*' },
+      from: index,
+      onEvent() {},
+    })
+    await hasRead('lab2').finally(close)
   })
 
   it("lose only one person's encrypted fields by an erasure", async () => {

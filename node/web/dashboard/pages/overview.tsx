@@ -7,8 +7,9 @@ import { Activity } from '../overview/activity.tsx'
 import { EventsOverTime, Sources, Tiles } from '../overview/counts.tsx'
 import { StatusLine } from '../overview/status-line.tsx'
 import { loadSummary, PERIODS, type Period, type Summary, summaryVersion } from '../overview/summary.ts'
-import { visible } from '../parts/format.ts'
+import { count, visible } from '../parts/format.ts'
 import { linkTo, route } from '../parts/route.ts'
+import { MixedNotice } from '../search/mixed.tsx'
 
 export function Overview() {
   const periods = Object.keys(PERIODS) as Period[]
@@ -40,7 +41,7 @@ export function Overview() {
 }
 
 function Events({ summary }: { readonly summary: Summary }) {
-  const { total, indexed, size, partial } = summary.events
+  const { total, indexed, size, partial, mixed = 0 } = summary.events
   return (
     <>
       {indexed < size && (
@@ -50,6 +51,7 @@ function Events({ summary }: { readonly summary: Summary }) {
         </Notice>
       )}
       {partial && <Notice tone="info">The counts leave out older events. Choose a shorter period.</Notice>}
+      {mixed > 0 && <MixedNotice>The counts leave out {count(mixed, 'event')}</MixedNotice>}
       {total > 0 ? (
         <>
           <EventsOverTime summary={summary} />
@@ -59,7 +61,7 @@ function Events({ summary }: { readonly summary: Summary }) {
           </div>
         </>
       ) : (
-        indexed >= size && <NoEvents period={summary.period} />
+        indexed >= size && mixed === 0 && <NoEvents period={summary.period} />
       )}
     </>
   )

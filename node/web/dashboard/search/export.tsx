@@ -12,6 +12,7 @@ import { count } from '../parts/format.ts'
 import { saveCompleteEvidence } from './complete-evidence.ts'
 import { csvOf } from './csv.ts'
 import { patiently } from './finding.ts'
+import { IN_MIXED_BATCHES } from './mixed.tsx'
 import { scan } from './scan.ts'
 import type { EventSearch } from './search.ts'
 
@@ -37,7 +38,7 @@ export function Export({ search, forms = FORMS, name = 'events' }: Props) {
   const run = async (form: Form) => {
     try {
       if (form === 'complete') return setProgress(await saveCompleteEvidence(name, search, setProgress))
-      const { events, entries, isCut } = await collect(
+      const { events, entries, isCut, hasMixed } = await collect(
         search,
         form === 'html' ? PROVED_MAX : ENTRIES_MAX,
         (found) => setProgress(`${count(found, 'event')} received …`),
@@ -49,7 +50,11 @@ export function Export({ search, forms = FORMS, name = 'events' }: Props) {
           setProgress(`${Math.floor(100 * share)} % of the proofs received …`)
         save(`${name}.html`, 'text/html', await evidenceOfMany(entries, onShare))
       }
-      setProgress(isCut ? `Saved only the latest ${count(events.length, 'event')}.` : undefined)
+      const caveats = [
+        ...(isCut ? [`Saved only the latest ${count(events.length, 'event')}.`] : []),
+        ...(hasMixed ? [`The file leaves out events ${IN_MIXED_BATCHES}`] : []),
+      ]
+      setProgress(caveats.length > 0 ? caveats.join(' ') : undefined)
     } catch (error) {
       setProgress((error as Error).message)
     }
@@ -85,8 +90,10 @@ export function Export({ search, forms = FORMS, name = 'events' }: Props) {
 async function collect(search: EventSearch, entriesMax: number, onProgress: (events: number) => void) {
   const events: ListedEvent[] = []
   const entries = new Map<string, EntryView>()
-  const result = (isCut: boolean) => ({ events, entries: [...entries.values()], isCut })
+  let hasMixed = false
+  const result = (isCut: boolean) => ({ events, entries: [...entries.values()], isCut, hasMixed })
   for await (const page of allEvents(search)) {
+    if (page.mixed) hasMixed = true
     for (const event of page.events) {
       const isFull = entries.size === entriesMax && !entries.has(event.view.id)
       if (isFull || events.length === EVENTS_MAX) return result(true)
@@ -101,7 +108,9 @@ async function collect(search: EventSearch, entriesMax: number, onProgress: (eve
 }
 
 /** A file must not silently lack events. So where the index is incomplete, this reads the entries, or fails. */
-async function* allEvents(search: EventSearch): AsyncGenerator<{ readonly events: readonly ListedEvent[] }> {
+async function* allEvents(
+  search: EventSearch,
+): AsyncGenerator<{ readonly events: readonly ListedEvent[]; readonly mixed?: number }> {
   if (search.text) return yield* scan(search)
   for (let cursor: string | undefined, isFirst = true; isFirst || cursor !== undefined; isFirst = false) {
     const page = await patiently(() => listEvents(search, { limit: QUERY_LIMIT_MAX, cursor }))

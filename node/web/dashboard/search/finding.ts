@@ -9,6 +9,8 @@ const RETRY_MS = 1_000
 export interface Page {
   readonly entries: readonly EntryView[]
   readonly next?: string
+  /** Indexes of entries that are withheld because they are only partly in the reader's scope. */
+  readonly mixed?: readonly number[]
 }
 
 interface Reading {

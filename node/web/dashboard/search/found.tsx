@@ -20,6 +20,7 @@ import { changedLink, narrowedLink, searchLink } from './addresses.ts'
 import { EventTable } from './event-table.tsx'
 import { Export } from './export.tsx'
 import { Facets } from './facets.tsx'
+import { MixedNotice } from './mixed.tsx'
 import { PAGE_SIZE, useCounted, useScanned } from './results.ts'
 import { type EventSearch, searchFor } from './search.ts'
 import { FINDINGS } from './shortcuts.tsx'
@@ -40,7 +41,7 @@ export function Counted({ text, search }: Props) {
   /** The cursor of the page before each one that the reader has turned to. */
   const before = useRef(new Map<string, string | undefined>())
   if (!counts || !page) return problem === undefined ? <Loading /> : <Problem>{problem}</Problem>
-  const { total, withheld, outside } = counts
+  const { total, withheld, outside, mixed = 0 } = counts
   const turnTo = (after: string | undefined) => {
     location.hash = changedLink({ after })
     document.querySelector('.found')?.scrollIntoView({ block: 'nearest' })
@@ -74,8 +75,10 @@ export function Counted({ text, search }: Props) {
           {readAll}
         </Notice>
       )}
+      {mixed > 0 && <MixedNotice>The result leaves out {count(mixed, 'event')}</MixedNotice>}
       {total === 0 && page.events.length === 0 ? (
         !isBehind(counts) &&
+        mixed === 0 &&
         (text === FINDINGS ? <NoFindings /> : <Nothing isFiltered={text !== ''}>{allTime}</Nothing>)
       ) : (
         <Results
@@ -106,7 +109,7 @@ export function Counted({ text, search }: Props) {
 
 /** By reading entries. */
 export function Scanned({ text, search }: Props) {
-  const { events, counts, reached, isSearching, problem, pause, more } = useScanned(search)
+  const { events, counts, hasMixed, reached, isSearching, problem, pause, more } = useScanned(search)
   const isComplete = reached === 0
   return (
     <>
@@ -119,6 +122,7 @@ export function Scanned({ text, search }: Props) {
           </button>
         </p>
       )}
+      {hasMixed && <MixedNotice>The search leaves out events</MixedNotice>}
       {reached === undefined && problem === undefined && <Loading />}
       {isComplete && events.length === 0 && (
         <Nothing isFiltered>
@@ -141,7 +145,7 @@ export function Scanned({ text, search }: Props) {
 }
 
 interface ResultsProps extends Props {
-  readonly counts: Counts & { readonly mixed?: number }
+  readonly counts: Counts
   readonly note: ComponentChildren
   readonly control?: ComponentChildren
   /** The table. */
@@ -149,7 +153,7 @@ interface ResultsProps extends Props {
 }
 
 function Results({ text, search, counts, note, control, children }: ResultsProps) {
-  const { total, withheld, mixed = 0, histogram } = counts
+  const { total, withheld, histogram } = counts
   const series = [...PHASES, ''].map((phase) => ({
     label: phaseLabel(phase),
     colour: phaseColour(phase),
@@ -183,12 +187,6 @@ function Results({ text, search, counts, note, control, children }: ResultsProps
           <p class="muted small">
             {count(withheld, 'sensitive event is', 'sensitive events are')} counted by source, type and time
             only. The table also lists those that match the other filters.
-          </p>
-        )}
-        {mixed > 0 && (
-          <p class="muted small">
-            {count(mixed, 'more event matches', 'more events match')}, in mixed batches with events outside
-            your scope. Ask for a token with a wider scope.
           </p>
         )}
       </Card>

@@ -78,6 +78,7 @@ function useFresh(filter: EventFilter, shown: Shown | undefined, reload: () => v
 
 export function useScanned(search: EventSearch) {
   const [pages, setPages] = useState<readonly Scanned[]>([])
+  const [hasMixed, setHasMixed] = useState(false)
   const [problem, setProblem] = useState<string>()
   /** The search goes on until it has so many events. */
   const [wanted, setWanted] = useState(SCAN_EVENTS)
@@ -94,6 +95,7 @@ export function useScanned(search: EventSearch) {
     reading.current.next().then(
       ({ value }) => {
         setPages((before) => [...before.filter((page) => page.events.length > 0), value])
+        if (value.mixed > 0) setHasMixed(true)
         setReading(false)
       },
       (error) => setProblem(errorMessage(error)),
@@ -102,6 +104,7 @@ export function useScanned(search: EventSearch) {
   return {
     events,
     counts: useMemo(() => countScanned(pages, search, tallyOptions()), [pages]),
+    hasMixed,
     reached,
     isSearching,
     problem,

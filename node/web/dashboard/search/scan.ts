@@ -12,6 +12,8 @@ export interface Scanned {
   readonly events: readonly ListedEvent[]
   /** The records from this index on have been searched; 0 at the end. */
   readonly reached: number
+  /** Entries that may match, and are withheld because they are only partly in the reader's scope. */
+  readonly mixed: number
 }
 
 export async function* scan(search: EventSearch, signal?: AbortSignal): AsyncGenerator<Scanned> {
@@ -28,7 +30,8 @@ export async function* scan(search: EventSearch, signal?: AbortSignal): AsyncGen
         .filter((each) => all.length === 1 || hasTexts(each))
         .reverse()
     })
-    yield { events, reached: page.next === undefined ? 0 : decodeCursor(page.next, 'desc') }
+    const reached = page.next === undefined ? 0 : decodeCursor(page.next, 'desc')
+    yield { events, reached, mixed: page.mixed?.length ?? 0 }
   }
 }
 
