@@ -42,7 +42,7 @@ const RETRY_AFTER_MS = 1_000
 export interface Burden {
   /** Runs `work` when its turn comes. `work` reports its cost in bytes. Throws ServiceError overloaded. */
   read<T>(work: (onRead: OnRead) => Promise<T>, isLookup?: boolean): Promise<T>
-  /** Pays for a result that needed no read, and resolves when the budget allows to go on. */
+  /** Pays for a result that needed no read. If the budget does not cover it, it takes a turn as `read` does. */
   pay(bytes: number): Promise<void>
   /**
    * Counts further bytes as held. Throws ServiceError overloaded if there is no room, unless they are `few`: an
@@ -114,7 +114,7 @@ export class Load {
     this.#add(held, bytes)
     return {
       read: (work, isLookup = false) => this.#read(held, work, isLookup),
-      pay: (cost) => this.#payForRead(cost),
+      pay: (cost) => this.#pay(held, cost),
       hold: (more, few) => {
         if (!few) this.#makeRoom(caller, 0, held)
         this.#add(held, more)
@@ -147,6 +147,13 @@ export class Load {
       }
       queue.run({ name, known, part: connection }, 0, turn).catch(reject)
     })
+  }
+
+  /** Only turns may overdraw the budget. They are few, which bounds the debt that all other callers wait for. */
+  #pay(held: Held, cost: number): Promise<void> {
+    this.#spend(0)
+    if (this.#budget >= Math.max(cost, READ_COST_MIN)) return this.#payForRead(cost)
+    return this.#read(held, async (onRead) => onRead(cost), false)
   }
 
   /** Resolves when the next read may start. */

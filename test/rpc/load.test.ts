@@ -67,6 +67,17 @@ describe('the load of callers', () => {
     assert.throws(flood, { code: 'overloaded' })
   })
 
+  it('does not let one caller spend the budget of the next seconds on shared results', async () => {
+    const { take, settle, to } = setUp()
+    for (let i = 0; i < 200; i++) void take('pages').pay(50_000)
+    await settle()
+    let proofs = 0
+    for (let i = 0; i < 4; i++) void take('auditor').read(async () => proofs++, true)
+    await settle()
+    await to(200)
+    assert.equal(proofs, 4)
+  })
+
   it('drops an answer that its client does not read once it is stale and room is needed', async () => {
     const { cut, take, to } = setUp()
     const stuck = take('10.0.0.1')
