@@ -313,7 +313,7 @@ export const SubscriptionEvent = Type.Union([
       Type.Integer({
         minimum: 0,
         description:
-          'Present while the node is too busy to keep all subscribers current: about how often it sends new progress. ' +
+          'Only for web pages, while the node is too busy to keep all of them current: about how often it sends new progress. ' +
           'When this changes, the node repeats the last progress with it',
       }),
     ),

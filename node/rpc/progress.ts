@@ -1,6 +1,6 @@
 /**
  * Tells subscribers how long the ledger is. A page refreshes when it is told, so the number of subscribers that are told in
- * a second follows the node's spare time. If that makes them wait long, all of them learn so at once (`pauseMs`).
+ * a second follows the node's spare time. If that makes them wait long, all pages learn so at once (`pauseMs`).
  */
 import type { LedgerService } from '../kernel/service.ts'
 import { type Clock, systemClock } from '../platform/clock.ts'
@@ -34,6 +34,7 @@ export class Progress {
   readonly #service: Pick<LedgerService, 'view'>
   readonly #clock: Pick<Clock, 'every'>
   readonly #spareTime: () => number
+  readonly #isForPages: boolean
   /** What each subscriber was told last. Those whose progress is oldest come first. */
   readonly #told = new Map<Subscriber, Told | undefined>()
   /** The number of subscribers that may be told now. */
@@ -42,14 +43,17 @@ export class Progress {
   #rate = 0
   #stop: (() => void) | undefined
 
+  /** Programs are not slowed by a busy node, and each of their events has new progress. */
   constructor(
     service: Pick<LedgerService, 'view'>,
+    subscribers: 'pages' | 'programs',
     clock: Pick<Clock, 'every'> = systemClock,
     spare: () => number = spareTime,
   ) {
     this.#service = service
     this.#clock = clock
-    this.#spareTime = spare
+    this.#isForPages = subscribers === 'pages'
+    this.#spareTime = this.#isForPages ? spare : () => 1
   }
 
   add(subscriber: Subscriber): void {
@@ -74,7 +78,7 @@ export class Progress {
     // The rate rises gradually, because growth after a quiet time is often the start of a burst.
     this.#rate = Math.min(affordable, Math.max(least, Math.min(2 * this.#rate, late.length)))
     const due = new Set(late.slice(0, this.#spend(late.length)))
-    const pauseMs = announced((late.length / affordable) * EVERY_MS)
+    const pauseMs = this.#isForPages ? announced((late.length / affordable) * EVERY_MS) : undefined
     for (const [subscriber, told] of all) {
       // A socket that closes while it is told takes its other subscriptions with it.
       if (!this.#told.has(subscriber)) continue

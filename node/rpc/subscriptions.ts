@@ -60,7 +60,7 @@ export function createHub(
   onError: (error: unknown) => void,
   onShow: OnShow,
 ): Hub {
-  const progress = new Progress(service)
+  const progress = { pages: new Progress(service, 'pages'), programs: new Progress(service, 'programs') }
   const live = new Set<Subscription>()
   /**
    * Number of live subscriptions to each kind of item. It makes adding and removing one take constant time, even among
@@ -130,7 +130,8 @@ export function createHub(
     },
     add(subscription) {
       const { from, topics, filter } = subscription
-      if (topics.includes('progress')) progress.add(subscription)
+      if (topics.includes('progress'))
+        progress[subscription.visitor().isPage ? 'pages' : 'programs'].add(subscription)
       if (from === undefined) {
         live.add(subscription)
         countKinds(subscription, 1)
@@ -157,7 +158,7 @@ export function createHub(
       )
     },
     remove(subscription) {
-      progress.remove(subscription)
+      for (const each of Object.values(progress)) each.remove(subscription)
       own.get(subscription)?.abort()
       own.delete(subscription)
       if (!live.delete(subscription)) return

@@ -7,6 +7,7 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { batchingSend } from '../../node/client/batching-send.ts'
 import type { LedgerReader } from '../../node/client/reader-types.ts'
+import { openWebSocket } from '../../node/client/web-socket.ts'
 import { Pace } from '../../node/web/dashboard/ledger/pace.ts'
 import { ACTIVITY_SHOWN, loadSummary, summaryVersion } from '../../node/web/dashboard/overview/summary.ts'
 import { CHECKPOINT_PATH, updatePath } from '../../src/light/tile-source.ts'
@@ -100,7 +101,7 @@ class Page {
     })
     this.#call = (method, ...[params = {}]) =>
       send({ base: site.url, timeoutMs: ANSWER_MS, method, params } as never) as never
-    this.#socket = new WebSocket(`${site.url.replace(/^http/, 'ws')}/ws`)
+    this.#socket = openWebSocket(`${site.url.replace(/^http/, 'ws')}/ws`, { origin: site.url }).socket
     this.loaded = this.#load()
   }
 

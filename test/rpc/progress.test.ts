@@ -1,6 +1,8 @@
 /** The pace of the topic `progress`, on a manual clock, and of the pages that hear it. */
 import assert from 'node:assert/strict'
+import { mock } from 'node:test'
 import { Progress } from '../../node/rpc/progress.ts'
+import { createHub } from '../../node/rpc/subscriptions.ts'
 import { Pace } from '../../node/web/dashboard/ledger/pace.ts'
 
 function open(count: number, spare: number) {
@@ -13,7 +15,7 @@ function open(count: number, spare: number) {
     },
   }
   const view = () => ({ status: { height: 0, size: node.size, finalSize: node.size } }) as never
-  const progress = new Progress({ view }, clock, () => node.spare)
+  const progress = new Progress({ view }, 'pages', clock, () => node.spare)
   const pages = Array.from({ length: count }, () => {
     const heard: { progress: { size: number }; pauseMs?: number }[] = []
     progress.add({ id: '1', deliver: (text) => heard.push(JSON.parse(text).params.event) })
@@ -67,6 +69,43 @@ describe('the pace of progress', () => {
     const { size } = node
     const current = { topic: 'progress', progress: { height: 0, size, finalSize: size }, next: size }
     for (const heard of pages) assert.deepEqual(heard.at(-1), current)
+  })
+
+  it('neither makes a program wait for pages, nor repeats its progress to programs', () => {
+    mock.timers.enable({ apis: ['setInterval'] })
+    let size = 0
+    const service = { view: () => ({ status: { height: 0, size, finalSize: size } }), follow: assert.fail }
+    const hub = createHub(service as never, assert.ifError, async () => {})
+    const subscribe = (isPage: boolean) => {
+      const heard: number[] = []
+      const deliver = (text: string) => heard.push(JSON.parse(text).params.event.next)
+      hub.add({ id: '1', topics: ['progress'], visitor: () => ({ isPage }), deliver } as never)
+      return heard
+    }
+    const pass = (seconds: number) => {
+      for (let i = 0; i < seconds; i++) {
+        size++
+        mock.timers.tick(1_000)
+      }
+    }
+    try {
+      for (let i = 0; i < 500; i++) subscribe(true)
+      const first = subscribe(false)
+      pass(5)
+      assert.deepEqual(first, [1, 2, 3, 4, 5])
+      const others = Array.from({ length: 500 }, () => subscribe(false))
+      pass(20)
+      for (const heard of others) assert.ok(heard.length > 1 && new Set(heard).size === heard.length)
+    } finally {
+      mock.timers.reset()
+    }
+  })
+
+  it('refreshes a page soon if news arrives just after a refresh', () => {
+    const pace = new Pace(0)
+    pace.announce(60_000)
+    assert.deepEqual([pace.isDue(60_000, false), pace.isDue(62_000, true)], [true, false])
+    assert.deepEqual([pace.isDue(65_000, false), pace.isDue(70_000, false)], [true, false])
   })
 
   it('slows a page except for news, and never beyond a minute', () => {

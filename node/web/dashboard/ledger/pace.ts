@@ -8,6 +8,7 @@ export class Pace {
   /** The interval that a busy node has announced; 0 if there is none. */
   pauseMs = 0
   #refreshedMs: number
+  #hasNews = false
 
   constructor(nowMs: number) {
     this.#refreshedMs = nowMs
@@ -22,7 +23,9 @@ export class Pace {
    * @param hasNews the node has just reported progress, so it has time for this page
    */
   isDue(nowMs: number, hasNews: boolean): boolean {
-    if (nowMs - this.#refreshedMs < Math.max(REFRESH_MS, hasNews ? 0 : this.pauseMs)) return false
+    this.#hasNews ||= hasNews
+    if (nowMs - this.#refreshedMs < Math.max(REFRESH_MS, this.#hasNews ? 0 : this.pauseMs)) return false
+    this.#hasNews = false
     this.#refreshedMs = nowMs
     return true
   }
