@@ -152,6 +152,8 @@ export class AlertWatch {
       this.#sizeBefore = size
       this.#problem = undefined
     } catch (error) {
+      // The node closes its store while a round may still be reading.
+      if (signal.aborted) return
       const problem = errorMessage(error)
       if (problem !== this.#problem)
         this.#kernel.logger.warn({ error: problem }, 'alert rules could not be evaluated')

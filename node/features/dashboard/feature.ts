@@ -59,6 +59,6 @@ async function record(kernel: Kernel, history: History, signal: AbortSignal): Pr
       history.add(now, entries, Math.max(0, now - Date.parse(time)))
     }
   } catch (error) {
-    kernel.logger.error({ err: error }, "the dashboard's history is no longer collected")
+    if (!signal.aborted) kernel.logger.error({ err: error }, "the dashboard's history is no longer collected")
   }
 }

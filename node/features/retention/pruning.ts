@@ -67,7 +67,7 @@ export class Pruning {
       await this.look()
       await prune()
     }
-    const stop = this.#ports.clock.every(LOOK_MS, () => void this.#try(work))
+    const stop = this.#ports.clock.every(LOOK_MS, () => void this.#try(work, signal))
     signal.addEventListener('abort', stop, { once: true })
   }
 
@@ -82,11 +82,12 @@ export class Pruning {
     }
   })
 
-  async #try(work: () => Promise<void>): Promise<void> {
+  async #try(work: () => Promise<void>, signal: AbortSignal): Promise<void> {
     try {
       await work()
       this.#problem = undefined
     } catch (error) {
+      if (signal.aborted) return
       const problem = errorMessage(error)
       if (problem !== this.#problem) this.#ports.logger.warn({ error: problem }, 'pruning failed')
       this.#problem = problem

@@ -44,6 +44,7 @@ export const vault = feature({
       start(signal) {
         const fill = () =>
           keys.fill(signal).catch((error: unknown) => {
+            if (signal.aborted) return
             kernel.logger.warn(
               { error: errorMessage(error) },
               'keys of encrypted fields are missing on this node',
