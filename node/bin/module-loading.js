@@ -1,7 +1,12 @@
 /** Makes Node load many modules in less time and memory. It changes nothing about which files are loaded. */
 import module from 'node:module'
 
+/** Options with which a user may install module hooks, as tracing agents and Yarn do. */
+const PRELOAD = /(^|[\s"])(-r|--require|--import|--(experimental[-_])?loader)([\s="]|$)/
+
 export function tuneModuleLoading() {
+  // Such a hook may resolve the same module differently for each importer.
+  if (PRELOAD.test([...process.execArgv, process.env.NODE_OPTIONS].join(' '))) return
   // Node resolves a module again for each file that imports it, and parses a package.json each time.
   const resolved = new Map()
   module.registerHooks({

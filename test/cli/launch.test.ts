@@ -122,6 +122,28 @@ describe('the launcher', () => {
     assert.equal(stdout, 'import a,require a,own a,own a\nimport b,require b,own b,own a\n')
   })
 
+  it('leaves every import to a hook that the user has preloaded', async () => {
+    await script('real.mjs', "export default 'real'")
+    await script('wrapper.mjs', "import real from './real.mjs'; export default 'wrapped ' + real")
+    const hook = await script(
+      'hook.mjs',
+      `import { registerHooks } from 'node:module'
+      registerHooks({
+        resolve: (name, context, next) =>
+          next(name === './real.mjs' && !context.parentURL.endsWith('wrapper.mjs') ? './wrapper.mjs' : name, context),
+      })`,
+    )
+    const file = await script(
+      'hooked.mjs',
+      `import { tuneModuleLoading } from '${pathToFileURL(join(BIN, 'module-loading.js')).href}'
+      tuneModuleLoading()
+      console.log((await import('./real.mjs')).default)`,
+    )
+    const { href } = pathToFileURL(hook)
+    for (const options of [{ nodeArgs: ['--import', href] }, { env: { NODE_OPTIONS: `--import=${href}` } }])
+      assert.equal((await run([file], options)).stdout, 'wrapped real\n')
+  })
+
   it('forwards signals, and ends like the command', async () => {
     const polite = await script(
       'polite.ts',
