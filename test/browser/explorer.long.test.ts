@@ -170,6 +170,23 @@ describe('the Explorer', function () {
     }
   })
 
+  it('saves the newest events, too, while the index lacks a few records', async () => {
+    await open('actor:omar')
+    await rows(BUILDS / 3)
+    await page.route('**/rpc', async (route) => {
+      const response = await route.fetch()
+      const json = await response.json()
+      for (const { result } of [json].flat())
+        if (result?.events)
+          Object.assign(result, { events: result.events.slice(1), indexed: 999, size: 1_000 })
+      await route.fulfill({ response, json })
+    })
+    const [download] = await Promise.all([page.waitForEvent('download'), page.click('text=Save as CSV')])
+    const lines = (await readFile(await download.path(), 'utf8')).trim().split('\r\n')
+    assert.equal(lines.length - 1, BUILDS / 3)
+    await page.unrouteAll({ behavior: 'ignoreErrors' })
+  })
+
   it('saves evidence that no other event matches, or says which filters it takes', async () => {
     await open('actor:dana')
     await page.click('text=Save as evidence')

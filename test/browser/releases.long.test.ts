@@ -115,6 +115,32 @@ describe('the Releases page', function () {
     assert.deepEqual(problems, [])
   })
 
+  it('says so while the index lags, and reads a release again when it has caught up', async () => {
+    await open('#/releases/web%402')
+    await page.waitForSelector('.decision')
+    let isLagging = true
+    await page.route('**/rpc', async (route) => {
+      const response = await route.fetch()
+      const body = await response.text()
+      await route.fulfill({
+        response,
+        body: isLagging ? body.replace(/"indexed":\d+/g, '"indexed":1') : body,
+      })
+    })
+    const behind = page.locator('text=has not indexed the newest events')
+    await behind.waitFor()
+    await page.evaluate(() => (location.hash = '#/releases'))
+    await textOf('web@2')
+    await behind.waitFor()
+    await row('web@2').locator('a').click()
+    const partial = page.locator('text=This is a partial view')
+    await partial.waitFor()
+    isLagging = false
+    await behind.waitFor({ state: 'detached' })
+    await partial.waitFor({ state: 'detached' })
+    await page.unrouteAll({ behavior: 'ignoreErrors' })
+  })
+
   it('refutes a node that names a false signer', async () => {
     await open('#/')
     await confirmPolicy(page)

@@ -44,9 +44,9 @@ export function matchingEvents(events: readonly ListedEvent[], filter: EventFilt
   return events.filter((event) => found.has(`${event.view.index} ${event.position}`))
 }
 
-/** Whether the index lacks more than the few newest records, as after an upgrade. */
+/** Whether the index lacks more than the few newest records, as after an upgrade or under full load. */
 export const isBehind = ({ indexed, size }: { readonly indexed: number; readonly size: number }): boolean =>
-  indexed < 0.99 * size
+  size - indexed > Math.min(0.01 * size, 1_000)
 
 interface Paging {
   readonly limit: number

@@ -33,6 +33,8 @@ export interface Subjects {
   readonly subjects: readonly { readonly subject: string; readonly lastMs: number }[]
   /** The node has more, or has left some out. */
   readonly hasMore: boolean
+  /** The node's index lacks the newest events. */
+  readonly isBehind: boolean
 }
 
 /** @param text what the subjects contain */
@@ -43,13 +45,15 @@ export async function findSubjects(
 ): Promise<Subjects> {
   const facet = { facets: ['subject' as const], facetOrder: 'recent' as const, facetLimit: FACET_LIMIT_MAX }
   let hasMore = false
+  let isBehind = false
   const lists = VIEWS[view].map(async (filter: EventFilter) => {
     const params = { ...filter, ...(text !== '' && { subject: `*${text}*` }), ...facet }
     const { facets, withheld, partial, indexed, size } = await patiently(() =>
       call('event.count', params, { signal }),
     )
     const { values = [], distinct = 0 } = facets.subject ?? {}
-    hasMore ||= partial || indexed < size || withheld > 0 || distinct > values.length
+    isBehind ||= indexed < size
+    hasMore ||= partial || withheld > 0 || distinct > values.length
     return values.filter(({ value }) => (filter === DEPLOYED ? isVersioned(value) : value !== ''))
   })
   const found = (await Promise.all(lists)).flat().sort((a, b) => b.lastMs - a.lastMs)
@@ -60,6 +64,7 @@ export async function findSubjects(
   return {
     subjects: subjects.slice(0, FACET_LIMIT_MAX),
     hasMore: hasMore || subjects.length > FACET_LIMIT_MAX,
+    isBehind,
   }
 }
 
@@ -68,6 +73,8 @@ export interface LoadedRelease extends Release {
   readonly cited: (index: number) => readonly ReleaseEvent[] | undefined
   /** Events with its subject or its commit may be missing. */
   readonly isPartial: boolean
+  /** It is partial because the node's index lacked the newest events. */
+  readonly isBehind: boolean
   /** The search for other events that name its commit or artifact ended early. */
   readonly isSearchCut: boolean
 }
@@ -79,12 +86,14 @@ export async function loadRelease(subject: string, signal: AbortSignal): Promise
     for (const listed of events) found.set(listed.key, releaseEvent(listed))
   }
   let isPartial = access.value?.scope !== undefined
+  let isBehind = false
   let isSearchCut = false
   const list = async (filter: EventFilter) => {
     const { events, next, partial, indexed, size } = await patiently(() =>
       listEvents(filter, { limit: LIST_MAX, signal }),
     )
-    isPartial ||= next !== undefined || partial || indexed < size
+    isBehind ||= indexed < size
+    isPartial ||= next !== undefined || partial || isBehind
     add(events)
   }
   const search = async (text: string, toMs: number) => {
@@ -131,7 +140,7 @@ export async function loadRelease(subject: string, signal: AbortSignal): Promise
     requests.length > 0 && list({ subject: some(requests.map((each) => each.subject)) }),
     heads.length > 0 && list({ commit: some(heads) }),
   ])
-  return { ...release(), cited: (index) => cited.get(index), isPartial, isSearchCut }
+  return { ...release(), cited: (index) => cited.get(index), isPartial, isBehind, isSearchCut }
 }
 
 /** Undefined if it was pruned, or the reader may not see it. */

@@ -24,6 +24,7 @@ import { brief, count, visible } from '../parts/format.ts'
 import { linkTo, route } from '../parts/route.ts'
 import { eventLink } from '../search/addresses.ts'
 import { DecisionCard } from './decision.tsx'
+import { IndexLag, useRelease } from './index-lag.tsx'
 import { type LoadedRelease, loadRelease } from './load.ts'
 import { Phases } from './phase-line.tsx'
 import { isVersioned, type ReleaseEvent } from './release.ts'
@@ -35,9 +36,11 @@ export function ReleasePage({ subject }: { readonly subject: string }) {
   // Counting is cheap, so the release is read again only when it has new events.
   const counted = useLoaded((signal) => call('event.count', { subject: [subject] }, { signal }), [tick.value])
   const total = counted.value?.total
-  const loaded = useLoaded(
+  const isBehind = counted.value !== undefined && counted.value.indexed < counted.value.size
+  const loaded = useRelease(
     async (signal) => (total === undefined ? undefined : loadRelease(subject, signal)),
-    [total],
+    total,
+    isBehind,
   )
   const [release, problem] = [loaded.value, loaded.problem ?? counted.problem]
   const { commit, artifacts } = release?.anchor ?? {}
@@ -69,6 +72,7 @@ export function ReleasePage({ subject }: { readonly subject: string }) {
       {problem && (
         <Problem>The release could not be read, so this page may be out of date. {visible(problem)}</Problem>
       )}
+      {isBehind && <IndexLag />}
       {release ? <Body release={release} /> : !problem && <p role="status">Loading …</p>}
     </>
   )

@@ -6,6 +6,7 @@ import { tick } from '../ledger/live.ts'
 import { brief, visible } from '../parts/format.ts'
 import { linkTo, route } from '../parts/route.ts'
 import { DeploymentWarning, Verdict } from './decision.tsx'
+import { IndexLag, useRelease } from './index-lag.tsx'
 import { findSubjects, type LoadedRelease, loadRelease, VIEWS } from './load.ts'
 import { PhaseLine } from './phase-line.tsx'
 
@@ -69,7 +70,7 @@ interface ListProps {
 function List({ view, text, linkToPage }: ListProps) {
   const { value, problem } = useLoaded((signal) => findSubjects(view, text, signal), [tick.value])
   if (!value) return problem ? <Problem>{visible(problem)}</Problem> : <p role="status">Loading …</p>
-  const { subjects, hasMore } = value
+  const { subjects, hasMore, isBehind } = value
   const last = Math.max(1, Math.ceil(subjects.length / PAGE_SIZE))
   const page = Math.min(last, Math.max(1, Math.floor(Number(route.value.query.get('page'))) || 1))
   const first = (page - 1) * PAGE_SIZE
@@ -77,10 +78,11 @@ function List({ view, text, linkToPage }: ListProps) {
   const turn = (to: number) => () => {
     location.hash = linkToPage(to)
   }
-  const isEverything = view === 'all' && text === '' && !hasMore && !access.value?.scope
+  const isEverything = view === 'all' && text === '' && !hasMore && !isBehind && !access.value?.scope
   return (
     <>
       {problem && <Problem>This list may be out of date. {visible(problem)}</Problem>}
+      {isBehind && <IndexLag />}
       <Card isFlush>
         {shown.length > 0 ? (
           <>
@@ -92,7 +94,7 @@ function List({ view, text, linkToPage }: ListProps) {
             </div>
             <ul class="list releases">
               {shown.map((found) => (
-                <Row key={found.subject} {...found} />
+                <Row key={found.subject} {...found} isBehind={isBehind} />
               ))}
             </ul>
           </>
@@ -137,8 +139,14 @@ function inTurn(subject: string, signal: AbortSignal): Promise<LoadedRelease> {
   return loading
 }
 
-function Row({ subject, lastMs }: { readonly subject: string; readonly lastMs: number }) {
-  const { value: release, problem } = useLoaded((signal) => inTurn(subject, signal), [lastMs])
+interface RowProps {
+  readonly subject: string
+  readonly lastMs: number
+  readonly isBehind: boolean
+}
+
+function Row({ subject, lastMs, isBehind }: RowProps) {
+  const { value: release, problem } = useRelease((signal) => inTurn(subject, signal), lastMs, isBehind)
   return (
     <li class="release-row">
       <div>

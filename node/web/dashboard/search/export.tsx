@@ -5,7 +5,7 @@ import { QUERY_LIMIT_MAX } from '../../../api/limits.ts'
 import type { EntryView } from '../../../api/results.ts'
 import { Icon } from '../components/index.ts'
 import { may } from '../ledger/access.ts'
-import { isBehind, type ListedEvent, listEvents } from '../ledger/events.ts'
+import { type ListedEvent, listEvents } from '../ledger/events.ts'
 import { evidenceOfMany } from '../ledger/evidence.ts'
 import { save } from '../ledger/save.ts'
 import { count } from '../parts/format.ts'
@@ -107,19 +107,29 @@ async function collect(search: EventSearch, entriesMax: number, onProgress: (eve
   return result(false)
 }
 
+const INDEX_WAIT_SECONDS = 5
+
 /** A file must not silently lack events. So where the index is incomplete, this reads the entries, or fails. */
 async function* allEvents(
   search: EventSearch,
 ): AsyncGenerator<{ readonly events: readonly ListedEvent[]; readonly mixed?: number }> {
   if (search.text) return yield* scan(search)
-  for (let cursor: string | undefined, isFirst = true; isFirst || cursor !== undefined; isFirst = false) {
-    const page = await patiently(() => listEvents(search, { limit: QUERY_LIMIT_MAX, cursor }))
-    if (page.partial || isBehind(page)) {
+  const list = (cursor?: string) => patiently(() => listEvents(search, { limit: QUERY_LIMIT_MAX, cursor }))
+  let page = await list()
+  // The file covers the ledger as it is now. The index of a busy node gets there a little later.
+  const { size } = page
+  for (let tries = 0; page.indexed < size && tries < INDEX_WAIT_SECONDS; tries++) {
+    await new Promise((resolve) => setTimeout(resolve, 1_000))
+    page = await list()
+  }
+  for (let isFirst = true; ; isFirst = false) {
+    if (page.partial || page.indexed < size) {
       if (isFirst && !search.openCritical) return yield* scan(search)
       throw new Error("Nothing was saved, because the node's index is incomplete. Try a shorter time range.")
     }
     yield page
-    cursor = page.next
+    if (page.next === undefined) return
+    page = await list(page.next)
   }
 }
 
