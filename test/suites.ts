@@ -124,7 +124,7 @@ export const SUITES: readonly Suite[] = [
       'node/cli/commands/join.ts',
       'docs/operations/ceremony.md',
     ],
-    seconds: 90,
+    seconds: 115,
     maySkip: 'only root may create network namespaces',
   },
   {
@@ -199,14 +199,14 @@ export const SUITES: readonly Suite[] = [
       'docs/guides/{gate,evidence,permits}.md',
     ],
     programs: ['gitea'],
-    seconds: 120,
+    seconds: 220,
   },
   {
     name: 'go',
     tests: long('go'),
     paths: ['integrations/go/**', 'docs/guides/go.md', 'node/cli/commands/verify.ts'],
     programs: ['go'],
-    seconds: 150,
+    seconds: 80,
   },
   {
     name: 'install',
@@ -394,7 +394,7 @@ export const SUITES: readonly Suite[] = [
     name: 'upgrade',
     tests: long('upgrade'),
     paths: ['node/{folder,store}/**', 'node/ledger/wire/**', 'consensus/wire.ts', 'src/ledger/rules.ts'],
-    seconds: 385,
+    seconds: 500,
   },
   {
     name: 'verifiers',

@@ -111,6 +111,8 @@ describe('the counts of a node', function () {
       return files.some((text) => text.includes(oldActor) || text.includes(oldSubject))
     }
     assert.ok(await isOnDisk())
+    // A block is pruned only after its epoch is closed.
+    await until(async () => (await call('epoch.close', {})).closed)
     const rules = { until: Date.now(), decision: 1, isDue: ({ claims }) => claims[0].source === '//shop' }
     assert.equal((await kernel.pruner.prune(old.height, rules)).entries, 1)
     assert.equal((await call('event.count', { actor: oldActor })).total, 0)
