@@ -394,7 +394,7 @@ export const SUITES: readonly Suite[] = [
     name: 'upgrade',
     tests: long('upgrade'),
     paths: ['node/{folder,store}/**', 'node/ledger/wire/**', 'consensus/wire.ts', 'src/ledger/rules.ts'],
-    seconds: 500,
+    seconds: 480,
   },
   {
     name: 'verifiers',

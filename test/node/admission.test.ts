@@ -55,7 +55,7 @@ describe('two entries with the same event that are verified at the same time', (
     const pool = new Pool()
     const store = {
       state: genesisState(await exampleGenesis()),
-      tip: { height: 0 },
+      tip: { height: 0, time: 0 },
       leaves: { recorded: async () => ({ leaf: undefined, event: undefined }) },
     }
     const admission = admissionOver(store, pool, { verify: async () => true })
@@ -74,7 +74,7 @@ describe('an entry whose block is applied while its signature is verified', () =
     const pool = new Pool()
     const store = {
       state: genesisState(await exampleGenesis()),
-      tip: { height: 0 },
+      tip: { height: 0, time: 0 },
       leaves: { recorded: async () => ({ leaf: store.tip.height === 0 ? undefined : 1, event: undefined }) },
     }
     const suite = {
@@ -93,7 +93,7 @@ describe('a change to rules that this release does not know', () => {
   it('is refused, in a sentence that says what to install', async () => {
     const founded = genesisState(await exampleGenesis())
     const state = { ...founded, membership: { ...founded.membership, rules: RULES } }
-    const store = { state, tip: { height: 0 }, leaves: { recorded: async () => ({}) } }
+    const store = { state, tip: { height: 0, time: 0 }, leaves: { recorded: async () => ({}) } }
     const { cosigners, adminQuorum, admins } = state.membership
     const change = {
       ledger: PARAMETERS.ledger,
@@ -114,7 +114,7 @@ describe('a change to fewer cosigners than a majority', () => {
     const founded = genesisState(await exampleGenesis())
     const members = [...founded.membership.members, validatorOf('bob', 20)]
     const state = { ...founded, membership: membershipOf(members, { cosigners: 2, adminQuorum: 1 }) }
-    const store = { state, tip: { height: 0 }, leaves: { recorded: async () => ({}) } }
+    const store = { state, tip: { height: 0, time: 0 }, leaves: { recorded: async () => ({}) } }
     const change = { ledger: PARAMETERS.ledger, sequence: 1, cosigners: 1, adminQuorum: 1 }
     const payload = encodeChange({ ...change, what: { put: ALICE } })
     const entry = await signEntry(PAYLOAD_TYPES.change, payload, adminSigner)
@@ -127,7 +127,7 @@ describe('an entry of the future', () => {
   it('is rejected by the node that receives it first, with a tolerance of one day', async () => {
     const store = {
       state: genesisState(await exampleGenesis()),
-      tip: { height: 0 },
+      tip: { height: 0, time: 0 },
       leaves: { recorded: async () => ({ leaf: undefined, event: undefined }) },
     }
     const admission = admissionOver(store, new Pool(), { verify: async () => true })
@@ -145,7 +145,7 @@ describe('entries of one connection', () => {
   it('enter the pool in the order in which they came, though the first takes longer to verify', async () => {
     const store = {
       state: genesisState(await exampleGenesis()),
-      tip: { height: 0 },
+      tip: { height: 0, time: 0 },
       leaves: { recorded: async () => ({ leaf: undefined, event: undefined }) },
     }
     const durations = [20, 5, 0]
@@ -238,7 +238,7 @@ describe('an entry whose submitter is removed while its signature is verified', 
     const pool = new Pool()
     const store = {
       state: genesisState(await exampleGenesis()),
-      tip: { height: 0 },
+      tip: { height: 0, time: 0 },
       leaves: { recorded: async () => ({ leaf: undefined, event: undefined }) },
     }
     const suite = {
@@ -266,7 +266,7 @@ describe('a pool that is full of entries from clients', () => {
     const state = genesisState(await exampleGenesis())
     const store = {
       state,
-      tip: { height: 0 },
+      tip: { height: 0, time: 0 },
       leaves: { recorded: async () => ({ leaf: undefined, event: undefined }) },
     }
     const admission = admissionOver(store, pool, { verify: async () => true })
@@ -282,7 +282,7 @@ describe('a pool that is full of entries from clients', () => {
     const state = genesisState(await exampleGenesis())
     const store = {
       state,
-      tip: { height: 0 },
+      tip: { height: 0, time: 0 },
       leaves: { recorded: async () => ({ leaf: undefined, event: undefined }) },
     }
     const waiting: (() => void)[] = []
