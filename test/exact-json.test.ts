@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { parseExactJson, parseTwice, SpelledNumber, sameJson } from '../src/exact-json.ts'
 import { object, parseJson } from '../src/json.ts'
+import { cpuMsOf } from './support/cpu-time.ts'
 
 const MAX = 100_000
 const again = (text: string) => JSON.stringify(parseExactJson(text, MAX))
@@ -70,9 +71,7 @@ describe('JSON with exact numbers', () => {
   it('compares numbers of any length in a moment', () => {
     for (const number of [`0.1${'0'.repeat(60_000)}1`, `1e-${'9'.repeat(60_000)}`]) {
       const [one, other] = [parseExactJson(number, MAX), parseExactJson(number, MAX)]
-      const startMs = performance.now()
-      assert.ok(sameJson(one, other))
-      assert.ok(performance.now() - startMs < 1_000)
+      assert.ok(cpuMsOf(() => assert.ok(sameJson(one, other))) < 1_000)
     }
   })
 

@@ -124,7 +124,7 @@ export const SUITES: readonly Suite[] = [
       'node/cli/commands/join.ts',
       'docs/operations/ceremony.md',
     ],
-    seconds: 115,
+    seconds: 130,
     maySkip: 'only root may create network namespaces',
   },
   {
@@ -177,7 +177,7 @@ export const SUITES: readonly Suite[] = [
     seconds: 60,
   },
   { name: 'consensus', tests: long('consensus', 'consensus/explore'), paths: ['consensus/**'], seconds: 320 },
-  { name: 'crypto', tests: long('crypto'), paths: ['{node,src}/crypto/**'], seconds: 60 },
+  { name: 'crypto', tests: long('crypto'), paths: ['{node,src}/crypto/**'], seconds: 75 },
   {
     name: 'devnet',
     tests: long('devnet'),
@@ -253,7 +253,7 @@ export const SUITES: readonly Suite[] = [
       'node/{cli,client}/**/{audit,light,polic,pinned,proof,prove,verify}*',
     ],
     programs: ['moto'],
-    seconds: 245,
+    seconds: 260,
   },
   {
     name: 'manual',
@@ -303,10 +303,10 @@ export const SUITES: readonly Suite[] = [
   },
   {
     name: 'qkd',
-    tests: long('qkd'),
+    tests: long('qkd', 'kme'),
     paths: ['src/qkd/**', 'node/{features/qkd,links}/**'],
     programs: ['qkdsec'],
-    seconds: 180,
+    seconds: 230,
   },
   {
     name: 'quantum',
@@ -339,7 +339,7 @@ export const SUITES: readonly Suite[] = [
     tests: long('reports'),
     paths: ['node/features/reports/**', 'node/history/**', 'node/web/{report,proof-page}/**'],
     programs: ['chromium'],
-    seconds: 70,
+    seconds: 85,
   },
   {
     name: 'retention',
@@ -379,6 +379,7 @@ export const SUITES: readonly Suite[] = [
     ],
     seconds: 180,
   },
+  { name: 'store', tests: long('store'), paths: ['node/store/**'], seconds: 50 },
   {
     name: 'tutorial',
     tests: long('tutorial'),

@@ -87,6 +87,7 @@ describe('the frame of the dashboard', function () {
     await page.keyboard.type('vejk')
     await page.waitForFunction(() => document.querySelector<HTMLInputElement>('#search')?.value === 'vejk')
     await open('#/')
+    await page.waitForSelector('#search', { state: 'detached' })
     await page.keyboard.press('?')
     await page.click('text=Use these keys')
     await page.keyboard.press('Escape')

@@ -1,4 +1,5 @@
 /** Redaction: canaries in every spelling and place, ordinary text that stays, and a naive twin. */
+
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import {
@@ -11,6 +12,7 @@ import { createRedactor } from '../../node/capture/redaction/redactor.ts'
 import { parseExactJson } from '../../src/exact-json.ts'
 import type { Json, JsonObject } from '../../src/json.ts'
 import { readEvent } from '../../src/ledger/event.ts'
+import { cpuMsOf } from '../support/cpu-time.ts'
 
 const CANARY = 'cAn4ry/+ "q\\ü=&x'
 const redactorFor = (env: Environment, ...named: string[]) => createRedactor(secretsInEnvironment(env, named))
@@ -461,8 +463,6 @@ describe('redaction', () => {
       'SG.aaaaaaaaaaaaaaaaaaaa.',
       'xoxb.xoxb',
     ]
-    const started = performance.now()
-    for (const part of parts) text(part.repeat(60_000 / part.length))
-    assert.ok(performance.now() - started < 1_500, `${performance.now() - started} ms`)
+    for (const part of parts) assert.ok(cpuMsOf(() => text(part.repeat(60_000 / part.length))) < 500, part)
   })
 })

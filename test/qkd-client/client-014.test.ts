@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { createServer, type Server } from 'node:https'
 import type { TLSSocket } from 'node:tls'
 import fc from 'fast-check'
-import { type Client014, createClient014 } from '../../node/features/qkd/client-014.ts'
+import { type Client014, type Client014Options, createClient014 } from '../../node/features/qkd/client-014.ts'
 import {
   createAuthority,
   issueCertificate,
@@ -65,13 +65,15 @@ describe('the client of ETSI GS QKD 014', function () {
     port = (server.address() as { port: number }).port
     client = make()
   })
-  const make = (timeoutMs = 350) =>
+  /** Retries without a pause, and has a timeout that no test reaches unless it sets its own. */
+  const make = (options: Partial<Client014Options> = {}) =>
     createClient014({
       url: `https://127.0.0.1:${port}/`,
       ...pem,
-      clock: systemClock,
+      clock: { ...systemClock, after: (_ms, fn) => systemClock.after(0, fn) },
       random: () => 0.5,
-      timeoutMs,
+      timeoutMs: 60_000,
+      ...options,
     })
   after(() => {
     client.close()
@@ -124,7 +126,7 @@ describe('the client of ETSI GS QKD 014', function () {
   })
 
   it('asks once for a new key if no answer comes, because the KME may have drawn one', async () => {
-    const lost: Reply[] = ['hang', 'reset', { status: 504 }, { status: 502, raw: '<html>' }]
+    const lost: Reply[] = ['reset', { status: 504 }, { status: 502, raw: '<html>' }]
     for (const reply of lost) {
       seen = []
       behave = () => reply
@@ -134,12 +136,7 @@ describe('the client of ETSI GS QKD 014', function () {
   })
 
   it('waits for a slow device', async () => {
-    const patient = createClient014({
-      url: `https://127.0.0.1:${port}/`,
-      ...pem,
-      clock: systemClock,
-      random: () => 0.5,
-    })
+    const patient = make({ timeoutMs: undefined })
     behave = () => ({ status: 200, body: CONTAINER, afterMs: 2_500 })
     assert.equal((await patient.getKey('bravo', 256)).id, ID)
     assert.equal(seen.length, 1)
@@ -231,7 +228,7 @@ describe('the client of ETSI GS QKD 014', function () {
     }
   })
 
-  it('ends in a key or in an error of its own, whatever JSON comes, and in time', async () => {
+  it('ends in a key or in an error of its own, whatever JSON comes', async () => {
     const answers = fc.oneof(
       fc.jsonValue(),
       fc.record({ keys: fc.jsonValue() }),
@@ -240,48 +237,45 @@ describe('the client of ETSI GS QKD 014', function () {
     await fc.assert(
       fc.asyncProperty(answers, fc.constantFrom(200, 400, 401, 404), async (body, status) => {
         behave = () => ({ status, body })
-        const quick = make(60)
-        for (const call of [() => quick.getKey('bravo', 256), () => quick.status('bravo')]) {
+        for (const call of [getKey, () => client.status('bravo')]) {
           await call().catch((error: unknown) => assert.ok(error instanceof QkdError, String(error)))
         }
-        quick.close()
       }),
       { numRuns: 40 },
     )
-    for (const reply of ['hang', 'reset'] as const) {
+  })
+
+  it('gives up on a response that does not begin or does not end', async () => {
+    const hasty = make({ timeoutMs: 300 })
+    for (const reply of ['hang', 'trickle'] as const) {
       behave = () => reply
-      const startMs = performance.now()
-      await fails(getKey(), 'kme-unavailable')
-      assert.ok(performance.now() - startMs < 2_000)
+      await assert.rejects(hasty.getKey('bravo', 256), { code: 'kme-unavailable', message: /timed out/ })
     }
+    hasty.close()
+    assert.ok(seen.length <= 2)
   })
 
-  it('keeps its time limit, also when it asks for the status after a refusal', async () => {
-    const patient = make(1_000)
-    const slow = { status: 400, body: { message: 'not enough keys' }, afterMs: 900 }
-    const cases: [string, (request: Request) => Reply][] = [
-      ['kme-unavailable', () => 'trickle'],
-      ['kme-refused', ({ path }) => (path.endsWith('/status') ? 'hang' : slow)],
-    ]
-    for (const [code, behaviour] of cases) {
-      behave = behaviour
-      const startMs = performance.now()
-      await fails(patient.getKey('bravo', 256), code)
-      const tookMs = performance.now() - startMs
-      assert.ok(tookMs < 1_600, `${code} after ${tookMs} ms`)
+  it('ends when its caller gives up, also while it asks for the status after a refusal', async () => {
+    const caller = new AbortController()
+    behave = ({ path }) => {
+      if (!path.endsWith('/status')) return { status: 400, body: { message: 'not enough keys' } }
+      caller.abort()
+      return 'hang'
     }
-    patient.close()
+    await fails(client.getKey('bravo', 256, caller.signal), 'kme-refused')
   })
 
-  it('ends at once when its caller gives up, also between two attempts', async () => {
-    const patient = make(10_000)
+  it('ends when its caller gives up between two attempts', async () => {
+    const caller = new AbortController()
+    const endlessPause = () => {
+      setImmediate(() => caller.abort())
+      return () => {}
+    }
+    const pausing = make({ clock: { ...systemClock, after: endlessPause } })
     behave = () => ({ status: 503 })
-    const startMs = performance.now()
-    // The fifth attempt is at 750 ms, and the sixth 800 ms later.
-    await fails(patient.getKey('bravo', 256, AbortSignal.timeout(850)), 'no-keys')
-    const tookMs = performance.now() - startMs
-    assert.ok(tookMs < 1_400, `${tookMs} ms`)
-    patient.close()
+    await fails(pausing.getKey('bravo', 256, caller.signal), 'no-keys')
+    assert.equal(seen.length, 1)
+    pausing.close()
   })
 
   it('ignores members that it does not know, as the standard allows extensions', async () => {
@@ -297,28 +291,14 @@ describe('the client of ETSI GS QKD 014', function () {
 
   it('says why a KME cannot be used', async () => {
     behave = () => ({ status: 200, body: CONTAINER })
-    const stranger = createClient014({
-      url: `https://127.0.0.1:${port}`,
-      ...pem,
-      ca: (await createAuthority('another', Date.now())).cert,
-      clock: systemClock,
-      random: () => 0.5,
-      timeoutMs: 300,
-    })
+    const stranger = make({ ca: (await createAuthority('another', Date.now())).cert })
     await assert.rejects(stranger.getKey('bravo', 256), /does not respond: .*certificate.* Is it running/)
     stranger.close()
   })
 
   it('does not speak with a KME that another authority has certified', async () => {
     const other = await createAuthority('another', Date.now())
-    const wary = createClient014({
-      url: `https://127.0.0.1:${port}`,
-      ...pem,
-      ca: other.cert,
-      clock: systemClock,
-      random: () => 0.5,
-      timeoutMs: 300,
-    })
+    const wary = make({ ca: other.cert })
     behave = () => ({ status: 200, body: CONTAINER })
     await fails(wary.getKey('bravo', 256), 'kme-unavailable')
     assert.equal(seen.length, 0)

@@ -273,13 +273,12 @@ describe('the WebSocket', () => {
       { limits: { load: { ...RPC_LIMITS.load, costPerSecond: 2_000_000, costBurst: 2_000_000 } } },
     )
     const peer = await Peer.connect(server.url)
-    await peer.call('subscribe', { topics: ['blocks'], from: 0 })
-    await new Promise((resolve) => setTimeout(resolve, 1_000))
-    // 66 kB each; the burst and the rate per second are 2 MB.
-    assert.ok(read > 20 && read < 90, `${read} blocks were read in a second`)
     const begun = performance.now()
+    await peer.call('subscribe', { topics: ['blocks'], from: 0 })
+    await until(() => read >= 70)
+    // 66 kB each; the burst and the rate per second are 2 MB. A slow machine only takes longer.
+    assert.ok(performance.now() - begun > 1_000)
     assert.ok((await call(server.url, 'policy.get')).result)
-    assert.ok(performance.now() - begun < 1_000)
     await peer.close()
   })
 

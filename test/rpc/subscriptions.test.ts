@@ -55,9 +55,10 @@ describe('the hub of subscriptions', () => {
       deliver: (text: string) => heard.push(JSON.parse(text).params.event.progress.size),
     }
     hub.add(page)
-    for (; size < 100; size++) await new Promise((resolve) => setTimeout(resolve, 15))
+    const sizeBefore = size
+    for (; heard.length < 2; size++) await new Promise((resolve) => setTimeout(resolve, 2))
     hub.remove(page)
-    assert.ok(heard.length >= 1 && heard.length <= 3, String(heard))
+    assert.ok(heard[1]! > heard[0]! && size - sizeBefore > heard.length, String(heard))
     assert.deepEqual(followed, [])
   })
 
@@ -72,7 +73,7 @@ describe('the hub of subscriptions', () => {
       },
     }))
     for (const page of pages) hub.add(page)
-    await new Promise((resolve) => setTimeout(resolve, 1_050))
+    while (told === 0) await new Promise((resolve) => setTimeout(resolve, 10))
     assert.equal(told, 1)
   })
 

@@ -107,7 +107,7 @@ export const EDGES: readonly Mutant[] = [
     file: 'node/store/block-inspector.ts',
     find: 'if (await verifyAll(this.#suite, signatures)) return found',
     replace: 'if (signatures.length > 0) return found',
-    suite: 'test/store/fsck.test.ts',
+    suite: 'test/store/fsck.long.test.ts',
   },
   {
     why: 'gives its name to a file that is not whole yet',

@@ -29,6 +29,7 @@ import { verifyLog } from '../../../node/sources/collector/verify-log.ts'
 import type { JsonObject } from '../../../src/json.ts'
 import { scratch } from '../../cli/run-qat.ts'
 import { EVENT } from '../../ledger/fixture.ts'
+import { cpuMsOf } from '../../support/cpu-time.ts'
 import { logOf } from '../../support/log-to-read.ts'
 
 const sha256 = (text: string) => createHash('sha256').update(text).digest('hex')
@@ -241,10 +242,11 @@ describe('the events of Keycloak', () => {
 
   it('do not hold up the node, however long a name is with which somebody tries to log in', () => {
     const message = `type="LOGIN_ERROR", realmName="shop", username="${'a'.repeat(100_000)}\\"`
-    const start = performance.now()
-    const { type } = keycloak.happeningOf({ loggerName: 'org.keycloak.events', message }, 'https://login')
-    assert.equal(type, 'org.keycloak.user.LOGIN_ERROR')
-    assert.ok(performance.now() - start < 1_000)
+    const cpuMs = cpuMsOf(() => {
+      const { type } = keycloak.happeningOf({ loggerName: 'org.keycloak.events', message }, 'https://login')
+      assert.equal(type, 'org.keycloak.user.LOGIN_ERROR')
+    })
+    assert.ok(cpuMs < 1_000)
   })
 })
 

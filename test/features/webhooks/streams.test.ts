@@ -1,4 +1,5 @@
 /** How events come by NATS and Kafka, where that differs from HTTP. */
+
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { headers } from '@nats-io/transport-node'
@@ -8,6 +9,7 @@ import { cloudevents } from '../../../node/sources/webhooks/connectors/cloudeven
 import { kafkaRequest } from '../../../node/sources/webhooks/kafka-stream.ts'
 import { natsRequest } from '../../../node/sources/webhooks/nats-stream.ts'
 import { StreamDesk } from '../../../node/sources/webhooks/stream-desk.ts'
+import { cpuMsOf } from '../../support/cpu-time.ts'
 
 const ATTRIBUTES = { specversion: '1.0', id: '1', source: '/ci', type: 'note', subject: 'Włocław € 東京' }
 
@@ -47,7 +49,6 @@ describe('a CloudEvent by Kafka', () => {
     Object.fromEntries(Object.entries(attributes).map(([name, value]) => [`ce_${name}`, value]))
 
   it('does not hold up the node, however many quotes a header has', () => {
-    const start = performance.now()
     for (const [quote, end] of [
       ['\\"', ''],
       ['\\"', '\\'],
@@ -60,9 +61,8 @@ describe('a CloudEvent by Kafka', () => {
       const headers = { ...request.headers, 'ce-specversion': '1.0' }
       const map = () =>
         cloudevents.map({ ...request, headers, covers: [], digest: '', source: '/ci', fields: [] })
-      assert.throws(map, { code: 'missing-field' })
+      assert.ok(cpuMsOf(() => assert.throws(map, { code: 'missing-field' })) < 1_000)
     }
-    assert.ok(performance.now() - start < 2_000)
   })
 
   it('is in headers and value, or in the value alone', () => {
@@ -142,9 +142,8 @@ describe('the records of Azure Monitor by Event Hubs', () => {
   })
 
   it('are refused if they are more than a message of Event Hubs has room for', () => {
-    const start = performance.now()
-    assert.throws(() => mapped(`{"records":[${'{},'.repeat(300_000)}{}]}`), { code: 'too-large' })
-    assert.ok(performance.now() - start < 1_000)
+    const map = () => mapped(`{"records":[${'{},'.repeat(300_000)}{}]}`)
+    assert.ok(cpuMsOf(() => assert.throws(map, { code: 'too-large' })) < 1_000)
   })
 
   it('keep their neighbours if one is not valid JSON', () => {

@@ -1,6 +1,6 @@
 /** The keyboard shortcuts of the dashboard, and the dialog that lists them. */
 import { signal } from '@preact/signals'
-import { useEffect } from 'preact/hooks'
+import { useLayoutEffect } from 'preact/hooks'
 import { Dialog } from '../components/index.ts'
 import { linkTo, route } from '../parts/route.ts'
 
@@ -63,7 +63,8 @@ export function KeysButton() {
 }
 
 export function Keys() {
-  useEffect(() => {
+  // Before the first paint, so that no key is lost on a page that is visible.
+  useLayoutEffect(() => {
     addEventListener('keydown', onKey)
     return () => removeEventListener('keydown', onKey)
   }, [])
