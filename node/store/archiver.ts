@@ -2,7 +2,7 @@
  * Moves final blocks to the archive, one segment in each step. A crash between any two writes loses nothing:
  * 1. The segment is uploaded, and read back. Until step 2, it is a leftover that is adopted or deleted later.
  * 2. One batch adds it to the catalog, and marks the version that it replaces for deletion.
- * 3. The local copies are freed, and then the state says so.
+ * 3. The segment is verified again, unless that has just happened. The local copies are freed, and then the state says so.
  */
 import { equalBytes } from '../../src/bytes.ts'
 import { invariant } from '../../src/errors.ts'
@@ -61,6 +61,8 @@ export class Archiver {
   readonly #options: Required<ArchiverOptions>
   /** By first height: segments that the bucket has beyond the catalog. Undefined until the bucket was listed. */
   #leftovers: Map<number, SegmentName> | undefined
+  /** The hash of the segment that was verified in the step before. */
+  #justAdded: string | undefined
   #run: Run = { first: -1, next: -1, bytes: 0, leaves: 0 }
 
   constructor(store: LedgerStore, options: ArchiverOptions) {
@@ -104,6 +106,7 @@ export class Archiver {
         await upload(bucket, head.name, segment.bytes, paced)
       }
       await this.#add(head, watch, leftover?.last === last ? leftover : undefined)
+      this.#justAdded = head.name.hash
     })
     return true
   }
@@ -134,25 +137,44 @@ export class Archiver {
     })
   }
 
-  /** Frees the local copies of the oldest segment that has them. Returns false if they must stay. Sends no request. */
+  /** Frees the local copies of the oldest segment that has them. Returns false if they must stay. */
   async freeNext(): Promise<boolean> {
     const [archive, { chain, indexes }] = [this.#archive, this.#store]
     const { freed, next, localBytes } = archive.state
+    const justAdded = this.#justAdded
+    this.#justAdded = undefined
     if (freed === next) return false
-    const keepBytes = Math.min(this.#options.keepBytes, FREE_SHARE * (await archive.local.free()))
+    const isTight = localBytes > FREE_SHARE * (await archive.local.free())
+    if (!isTight && localBytes <= this.#options.keepBytes) return false
     const record = await archive.segmentAt(freed)
-    const { last } = record.name
-    if (localBytes <= keepBytes) return false
+    const { last, hash } = record.name
+    const mustStay = () => archive.stale.has(last) || archive.lost.has(last)
+    if (mustStay()) return false
+    if (hash !== justAdded) await this.#verifyAgain(record.name, isTight)
     // After a crash, the index records that are only in memory are derived from their blocks again.
     if (indexes && indexes.durableHeight < last) await indexes.flush()
     const hadSmallBlocks = await chain.rewriting(async () => {
-      if (archive.stale.has(last) || archive.lost.has(last)) return undefined
+      if (mustStay()) return undefined
       const found = await this.#freeBlocks(record)
       await archive.commit({ freed: last + 1, localBytes: localBytes - record.bytes })
       return found
     })
     if (hadSmallBlocks) await this.#compact(record.name)
     return hadSmallBlocks !== undefined
+  }
+
+  /**
+   * The upload may be months ago, and the local copies may be the last ones.
+   * @param isTight whether the disk is filling. A bucket that cannot be read must then not stop ordering.
+   */
+  async #verifyAgain(name: SegmentName, isTight: boolean): Promise<void> {
+    const archive = this.#archive
+    try {
+      const head = await unlessLost(verifySegment(await archive.bucket(), name, this.#options.paced))
+      if (!head) archive.lost.add(name.last)
+    } catch (error) {
+      if (!isTight) throw error
+    }
   }
 
   async #listLeftovers(): Promise<ReadonlyMap<number, SegmentName>> {

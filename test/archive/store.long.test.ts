@@ -261,6 +261,34 @@ describe('a store with an archive', function () {
     }
   })
 
+  it('keeps the local copies of a segment that the bucket has lost since the upload', async () => {
+    await archive({ keepBytes: 2 ** 30 })
+    const [deleted, corrupt] = await segments()
+    await rm(pathOf(deleted))
+    const bytes = await readFile(pathOf(corrupt))
+    bytes[bytes.length >> 1] ^= 1
+    await writeFile(pathOf(corrupt), bytes)
+
+    faults = { all: () => Promise.reject(new Error('down')) }
+    await assert.rejects(archive(), /down/)
+    faults = {}
+    await archive()
+    assert.deepEqual(await local(), heights())
+
+    keep({ sources: () => [] })
+    await settled()
+    assert.equal(keeper.status.restoredSegments, 2)
+    await assertLikePeer()
+  })
+
+  it('frees local copies without the bucket if the disk is filling', async () => {
+    await archive({ keepBytes: 2 ** 30 })
+    faults = { all: () => Promise.reject(new Error('down')) }
+    store.archive.local.free = async () => 1_000
+    assert.equal(await new Archiver(store, OPTIONS).freeNext(), true)
+    assert.equal(await store.archive.isRemote(1), true)
+  })
+
   it('opens, and closes at once, while the bucket hangs', async () => {
     await archive()
     faults = { all: () => new Promise(() => {}) }
