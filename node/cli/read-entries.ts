@@ -9,7 +9,7 @@ import { type Policy, printPolicy } from '../../src/notes/policy.ts'
 import { WrongAnswer } from '../api/answers.ts'
 import { claimsOf } from '../api/entry-filter.ts'
 import type { EntryView } from '../api/results.ts'
-import { entryPages } from '../client/entry-pages.ts'
+import { entryPages, type Paging } from '../client/entry-pages.ts'
 import { entryAt, FINAL_WAIT_MS, onlyFinal, type Verify, verifyBy } from '../client/entry-reader.ts'
 import { erasuresIn, type FieldState } from '../client/erasures.ts'
 import { originsOf, pinnedPolicies, readPolicy } from '../client/pinned-policies.ts'
@@ -49,7 +49,7 @@ export function readEntry(
 export function readEntries(
   target: ReadTarget,
   query: Record<string, Json>,
-  { showsStatus, ...paging }: ReadHow & { readonly wanted?: number } = {},
+  { showsStatus, ...paging }: ReadHow & Pick<Paging, 'wanted' | 'onMixed'> = {},
 ): AsyncGenerator<readonly EntryView[]> {
   return entryPages(target, query, { ...paging, verify: verifier(target, showsStatus) })
 }

@@ -17,6 +17,8 @@ export interface Paging {
   readonly wanted?: number
   readonly linearizable?: boolean
   readonly emptyPagesMax?: number
+  /** Is called if the node withholds a matching entry, because it is only partly in the reader's scope. */
+  readonly onMixed?: () => void
   /** Verifies a page at the node that has sent it. */
   readonly verify?: (node: Target, entries: readonly EntryView[]) => Promise<readonly EntryView[]>
 }
@@ -39,7 +41,7 @@ interface Place {
 export async function* entryPages(
   target: Target,
   query: Record<string, Json>,
-  { wanted = INDEX_MAX, linearizable = false, emptyPagesMax = EMPTY_PAGES_MAX, verify }: Paging = {},
+  { wanted = INDEX_MAX, linearizable = false, emptyPagesMax = EMPTY_PAGES_MAX, onMixed, verify }: Paging = {},
 ): AsyncGenerator<readonly EntryView[]> {
   let place: Place = { empty: 0 }
   let left = wanted
@@ -64,7 +66,10 @@ export async function* entryPages(
       const next = readReply(reply, () => placeAfter(page, from, query.order === 'asc', emptyPagesMax))
       return { entries: verify ? await verify(node, page.entries) : page.entries, next, mixed: page.mixed }
     })
-    if (mixed.length > 0) notifyMixed(target, mixed)
+    if (mixed.length > 0) {
+      notifyMixed(target, mixed)
+      onMixed?.()
+    }
     yield entries
     left -= entries.length
     place = next

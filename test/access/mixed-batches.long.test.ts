@@ -181,10 +181,10 @@ describe('mixed batches', function () {
 
     const { stdout, stderr } = await ok('shop', ['query', '--source', '//org/*'])
     assert.match(stderr, new RegExp(`Incomplete: .*mixed batches.*index ${index}\\)`, 's'))
-    assert.doesNotMatch(stdout, /bank/)
+    assert.equal(stdout, 'No entry that this token may read matches.\n')
   })
 
-  it('are reported by the Explorer, its files and the Overview, also if no other event matches', async function () {
+  it('are reported by the pages and their files, also if no other event matches', async function () {
     const browser = await launchChromium()
     if (!browser) this.skip()
     try {
@@ -199,12 +199,20 @@ describe('mixed batches', function () {
       await page.fill('input[type=password]', tokens.lab)
       await page.click('form >> text=Sign in')
       await page.waitForSelector('text=Sign out')
-      await together({ source: '//org/bank', subject: SECRET }, { source: '//org/lab' })
+      await together(
+        { source: '//org/bank', subject: SECRET },
+        { source: '//org/lab', subject: 'in-a-batch' },
+      )
       await count('lab')
       await shows('', 'The counts leave out 1 event')
       await shows('explorer?q=source://org/lab', 'The result leaves out 1 event')
       await assertAccessible(page)
       await shows('explorer?q=specversion', 'The search leaves out events')
+
+      await page.goto(`${cluster.url('alpha')}/#/releases/in-a-batch`)
+      await page.waitForSelector('.banners >> text=This page leaves out events')
+      await page.goto(`${cluster.url('alpha')}/#/network`)
+      await page.waitForSelector('text=This page leaves out events', { state: 'detached' })
 
       await submit('ci', { source: '//org/lab' })
       await count('lab')

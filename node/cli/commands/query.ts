@@ -94,14 +94,19 @@ async function query(options: Options): Promise<void> {
   endWithReader()
   let shown = 0
   const { columns, cells } = layoutOf(options)
-  const how = { wanted, linearizable: options.linearizable === true, showsStatus: true }
+  let hasMixed = false
+  const onMixed = () => {
+    hasMixed = true
+  }
+  const how = { wanted, linearizable: options.linearizable === true, showsStatus: true, onMixed }
   for await (const entries of readEntries(options, queryOf(options), how)) {
     if (options.json) for (const entry of entries) printJson(entryJson(entry))
     // Each page is printed when it arrives, so a long list starts at once and needs little memory.
     else if (entries.length > 0) printText(table(shown === 0 ? columns : [], entries.map(cells)))
     shown += entries.length
   }
-  if (shown === 0 && !options.json) printText('No entry matches.')
+  if (shown === 0 && !options.json)
+    printText(hasMixed ? 'No entry that this token may read matches.' : 'No entry matches.')
   await sayVerified(options, 'Whether the node has left entries out cannot be verified.')
 }
 

@@ -1,5 +1,7 @@
 /** The frame of the dashboard: navigation, the badge, and the page for the present address. */
+
 import { render } from 'preact'
+import { useLayoutEffect } from 'preact/hooks'
 import { NoPage, Notice, Problem } from './components/index.ts'
 import { Keys, KeysButton } from './frame/keys.tsx'
 import { Navigation } from './frame/navigation.tsx'
@@ -8,11 +10,16 @@ import { Limits, SignedIn, SignIn } from './frame/sign-in.tsx'
 import { Badge, TrustDialog } from './frame/trust.tsx'
 import { access, loadAccess } from './ledger/access.ts'
 import { connect, lostSince, pauseMs, progress, refreshedMs } from './ledger/live.ts'
+import { isMixedWithheld } from './ledger/withheld.ts'
 import { alerts, watchAlerts } from './parts/alert-list.ts'
 import { count, localTime, timeZone } from './parts/format.ts'
 import { route } from './parts/route.ts'
 import { PAGES } from './routes.tsx'
+import { MixedNotice } from './search/mixed.tsx'
 import { follow, ledgerName, loadTrust, refuted } from './verifier/trust.ts'
+
+/** These pages say themselves how many events of mixed batches they leave out. */
+const COUNT_MIXED = ['', 'explorer']
 
 function App() {
   const [page = '', name = ''] = route.value.path
@@ -20,6 +27,9 @@ function App() {
   const open = alerts.value?.open.length ?? 0
   const shown = Object.hasOwn(PAGES, page) ? PAGES[page] : undefined
   usePlace(path, name === '' ? shown?.link?.title : undefined)
+  useLayoutEffect(() => {
+    isMixedWithheld.value = false
+  }, [path])
   return (
     <div class="frame">
       <Navigation pages={PAGES} current={shown?.under ?? page}>
@@ -36,6 +46,9 @@ function App() {
       </header>
       <aside class="banners" aria-label="Notices">
         <Limits />
+        {isMixedWithheld.value && !COUNT_MIXED.includes(page) && (
+          <MixedNotice>This page leaves out events</MixedNotice>
+        )}
         {lostSince.value !== undefined && (
           <Notice tone="warn" role="status">
             No connection to the node since {localTime(lostSince.value)}. What you see is not current. This

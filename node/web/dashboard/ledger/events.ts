@@ -1,4 +1,5 @@
 /** Events with their entries. What they say is read here from the signed bytes, so verifying an entry covers it. */
+
 import type { EventFilter } from '../../../api/event-filter.ts'
 import type { EntryView } from '../../../api/results.ts'
 import { WrongAnswer } from '../../../api/wrong-answer.ts'
@@ -7,6 +8,7 @@ import { type Segment, SegmentBuilder } from '../../../features/counts/segment.t
 import { Selection } from '../../../features/counts/selection.ts'
 import type { Activity } from '../../../history/activity.ts'
 import { call, checked } from './rpc.ts'
+import { isMixedWithheld } from './withheld.ts'
 
 export interface ListedEvent extends Activity {
   /** Unique in the ledger. */
@@ -58,6 +60,7 @@ interface Paging {
 export async function listEvents(filter: EventFilter, { limit, cursor, signal }: Paging) {
   const params = { ...filter, limit, ...(cursor !== undefined && { cursor }) }
   const { events, entries, ...page } = await call('event.list', params, { signal })
+  if (page.mixed) isMixedWithheld.value = true
   const byIndex = new Map(entries.map((view) => [view.index, eventsIn(view)]))
   const listed = events.flatMap(({ index, position }) => byIndex.get(index)?.[position] ?? [])
   checked(() => {
