@@ -45,6 +45,8 @@ const POLL_MS = 250
 /** If the node makes no progress for this long, it has failed. */
 const PATIENCE_MS = 120_000
 const BLOCK_ENTRIES = 256
+/** The scrubber, the counts and the alerts work through a new past for hours, but only at a small share of a core. */
+const QUIET_CORES = 0.3
 
 type Options = ReturnType<typeof readOptions>
 
@@ -197,7 +199,7 @@ async function untilQuiet(nodes: readonly Watched[], line: Line): Promise<void> 
   for (let before = await cpu(); ; ) {
     await sleep(2_000)
     const now = await cpu()
-    if (now.every((seconds, i) => seconds - before[i]! < 0.15)) return
+    if (now.every((seconds, i) => seconds - before[i]! < 2 * QUIET_CORES)) return
     before = now
   }
 }

@@ -1,4 +1,6 @@
 /** Finds facts in the data of events from any system: CDEvents, webhooks, and what `qat` records. */
+import type { Json } from '../../src/json.ts'
+import { at } from './members.ts'
 
 /** A CDEvent keeps the fields of the system that it is from in `customData`. */
 export function withCustom(data: unknown): unknown {
@@ -12,12 +14,7 @@ export function scalarAt(data: unknown, path: string): string | undefined {
 }
 
 export function valueAt(data: unknown, path: string): unknown {
-  let value = data
-  for (const name of path.split('.')) {
-    if (typeof value !== 'object' || value === null || !Object.hasOwn(value, name)) return undefined
-    value = (value as Record<string, unknown>)[name]
-  }
-  return value
+  return at(data as Json | undefined, path)
 }
 
 const COMMITS = [

@@ -9,15 +9,27 @@ const TEXT_CHARS_MAX = 256
 const URL_CHARS_MAX = 8_192
 /** A source may have 1,024 bytes. */
 const ADDRESS_CHARS_MAX = 900
+const SPLIT_PATHS_MAX = 1_024
+
+const splitPaths = new Map<string, readonly string[]>()
 
 /** The value at a path such as `build.scm.commit`, or `links.self.0.href` in a list. */
 export function at(value: Json | undefined, path: string): Json | undefined {
   let found = value
-  for (const name of path.split('.')) {
+  for (const name of namesIn(path)) {
     if (typeof found !== 'object' || found === null || !Object.hasOwn(found, name)) return undefined
     found = (found as JsonObject)[name]
   }
   return found
+}
+
+/** Dozens of paths are tried on each event, and a new string is slow to look up in an object. Users can add paths. */
+function namesIn(path: string): readonly string[] {
+  const known = splitPaths.get(path)
+  if (known) return known
+  const names = path.split('.')
+  if (splitPaths.size < SPLIT_PATHS_MAX) splitPaths.set(path, names)
+  return names
 }
 
 /** The objects in the list at a path. */
