@@ -1,10 +1,10 @@
 /**
- * A blocked Bloom filter (Putze, Sanders and Singler, 2007): all bits of a key are in one cache line. About 0.5 % of
- * absent keys pass it.
+ * A blocked Bloom filter (Putze, Sanders and Singler, 2007): all bits of a key are in one cache line. About 0.03 % of
+ * absent keys pass it. Each of them costs a read, which blocks the node if the page is not cached.
  */
 
 const LINE_BYTES = 64
-const BITS_PER_KEY = 12
+const BITS_PER_KEY = 20
 const PROBES = 7
 const FACTOR = 0x9e3779b1
 
