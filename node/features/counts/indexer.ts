@@ -7,9 +7,9 @@ import type { EventIndex } from './event-index.ts'
 
 /**
  * Of the time of one core: while a call waits for the index or has lately; the same if only pages ask a saturated node, which
- * say how far the index has come; and otherwise.
+ * say how far the index has come; if nobody asks; and if nobody asks a saturated node.
  */
-const SHARE = { inUse: 1 / 2, watched: 1 / 16, unused: 1 / 32 }
+const SHARE = { inUse: 1 / 2, watched: 1 / 16, unused: 1 / 32, deferred: 1 / 256 }
 const IN_USE_MS = 10_000
 /** Shorter pauses are saved up. */
 const PAUSE_MS_MIN = 20
@@ -110,7 +110,7 @@ export class Indexer {
   #share(): number {
     const { clock, isSaturated } = this.#ports
     const isRecent = (ms: number) => clock.elapsed() - ms < IN_USE_MS
-    if (!isRecent(this.#askedMs)) return SHARE.unused
+    if (!isRecent(this.#askedMs)) return isSaturated() ? SHARE.deferred : SHARE.unused
     return isSaturated() && !isRecent(this.#askedByProgramMs) ? SHARE.watched : SHARE.inUse
   }
 

@@ -2,8 +2,12 @@
 import assert from 'node:assert/strict'
 import { Indexer } from '../../../node/features/counts/indexer.ts'
 
-/** The pause after a step of 100 ms, once somebody has asked. */
-async function pauseAfterStep(isPage: boolean, isSaturated: boolean): Promise<number> {
+/** The pause after a step. `isPage` is undefined if nobody has asked. */
+async function pauseAfterStep(
+  isPage: boolean | undefined,
+  isSaturated: boolean,
+  stepMs = 100,
+): Promise<number> {
   let nowMs = 0
   const pause = Promise.withResolvers<number>()
   const clock = {
@@ -16,7 +20,7 @@ async function pauseAfterStep(isPage: boolean, isSaturated: boolean): Promise<nu
   const index = {
     indexed: 0,
     async step() {
-      nowMs += 100
+      nowMs += stepMs
       return true
     },
   }
@@ -24,7 +28,7 @@ async function pauseAfterStep(isPage: boolean, isSaturated: boolean): Promise<nu
     index as never,
     { clock, isSaturated: () => isSaturated, dropCache() {} } as never,
   )
-  await indexer.reach(0, isPage)
+  if (isPage !== undefined) await indexer.reach(0, isPage)
   const stop = new AbortController()
   indexer.start(stop.signal)
   const ms = await pause.promise
@@ -38,5 +42,10 @@ describe('the indexer of counts', () => {
     assert.equal(await pauseAfterStep(true, true), 1_500)
     assert.equal(await pauseAfterStep(true, false), 100)
     assert.equal(await pauseAfterStep(false, true), 100)
+  })
+
+  it('nearly stops on a saturated node if nobody asks', async () => {
+    assert.equal(await pauseAfterStep(undefined, false, 10), 310)
+    assert.equal(await pauseAfterStep(undefined, true, 10), 2_550)
   })
 })
