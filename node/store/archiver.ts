@@ -4,9 +4,11 @@
  * 2. One batch adds it to the catalog, and marks the version that it replaces for deletion.
  * 3. The segment is verified again, unless that has just happened. The local copies are freed, and then the state says so.
  */
+
 import { equalBytes } from '../../src/bytes.ts'
 import { invariant } from '../../src/errors.ts'
 import type { Block } from '../../src/ledger/block.ts'
+import { OperationError } from '../platform/operation-error.ts'
 import type { Paced } from '../platform/paced.ts'
 import { claimArchive } from './archive/owner.ts'
 import {
@@ -165,15 +167,22 @@ export class Archiver {
 
   /**
    * The upload may be months ago, and the local copies may be the last ones.
-   * @param isTight whether the disk is filling. A bucket that cannot be read must then not stop ordering.
+   * @param isTight whether the disk is filling. A bucket that fails as a whole must then not stop ordering.
    */
   async #verifyAgain(name: SegmentName, isTight: boolean): Promise<void> {
     const archive = this.#archive
     try {
+      await this.claim()
+    } catch (error) {
+      if (isTight && error instanceof OperationError) return
+      throw error
+    }
+    try {
       const head = await unlessLost(verifySegment(await archive.bucket(), name, this.#options.paced))
       if (!head) archive.lost.add(name.last)
-    } catch (error) {
-      if (!isTight) throw error
+    } catch {
+      // Only this object is unreadable, as in a cold storage class. A new upload replaces it.
+      await this.repack(name.last)
     }
   }
 

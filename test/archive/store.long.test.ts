@@ -281,6 +281,38 @@ describe('a store with an archive', function () {
     await assertLikePeer()
   })
 
+  it('uploads a segment again that is unreadable, and frees nothing if that fails', async () => {
+    await archive({ keepBytes: 2 ** 30 })
+    store.archive.local.free = async () => 1_000
+    const path = segmentPath((await segments())[0])
+    const refuse = (honest, asked) => (asked === path ? Promise.reject(new Error('cold')) : honest())
+    const freeNext = () => new Archiver(store, OPTIONS).freeNext()
+    faults = { range: refuse }
+    await assert.rejects(freeNext(), /cold/)
+    assert.deepEqual(await local(), heights())
+
+    faults.write = (honest) => {
+      faults = {}
+      return honest()
+    }
+    assert.equal(await freeNext(), true)
+    assert.deepEqual(faults, {})
+    await assertLikePeer()
+  })
+
+  it('frees nothing unverified because the node stops', async () => {
+    await archive({ keepBytes: 2 ** 30 })
+    store.archive.local.free = async () => 1_000
+    faults = {
+      all() {
+        store.archive.close()
+        return new Promise(() => {})
+      },
+    }
+    await assert.rejects(new Archiver(store, OPTIONS).freeNext(), /stopping/)
+    assert.deepEqual(await local(), heights())
+  })
+
   it('frees local copies without the bucket if the disk is filling', async () => {
     await archive({ keepBytes: 2 ** 30 })
     faults = { all: () => Promise.reject(new Error('down')) }
