@@ -210,9 +210,9 @@ describe('mixed batches', function () {
       await shows('explorer?q=specversion', 'The search leaves out events')
 
       await page.goto(`${cluster.url('alpha')}/#/releases/in-a-batch`)
-      await page.waitForSelector('.banners >> text=This page leaves out events')
+      await page.waitForSelector('.banners >> text=This page may leave out events')
       await page.goto(`${cluster.url('alpha')}/#/network`)
-      await page.waitForSelector('text=This page leaves out events', { state: 'detached' })
+      await page.waitForSelector('text=This page may leave out events', { state: 'detached' })
 
       await submit('ci', { source: '//org/lab' })
       await count('lab')

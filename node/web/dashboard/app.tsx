@@ -1,5 +1,6 @@
 /** The frame of the dashboard: navigation, the badge, and the page for the present address. */
 
+import { signal } from '@preact/signals'
 import { render } from 'preact'
 import { useLayoutEffect } from 'preact/hooks'
 import { NoPage, Notice, Problem } from './components/index.ts'
@@ -10,7 +11,7 @@ import { Limits, SignedIn, SignIn } from './frame/sign-in.tsx'
 import { Badge, TrustDialog } from './frame/trust.tsx'
 import { access, loadAccess } from './ledger/access.ts'
 import { connect, lostSince, pauseMs, progress, refreshedMs } from './ledger/live.ts'
-import { isMixedWithheld } from './ledger/withheld.ts'
+import { onMixedWithheld } from './ledger/rpc.ts'
 import { alerts, watchAlerts } from './parts/alert-list.ts'
 import { count, localTime, timeZone } from './parts/format.ts'
 import { route } from './parts/route.ts'
@@ -20,6 +21,12 @@ import { follow, ledgerName, loadTrust, refuted } from './verifier/trust.ts'
 
 /** These pages say themselves how many events of mixed batches they leave out. */
 const COUNT_MIXED = ['', 'explorer']
+
+/** Since the present page was opened. */
+const isMixedWithheld = signal(false)
+onMixedWithheld(() => {
+  isMixedWithheld.value = true
+})
 
 function App() {
   const [page = '', name = ''] = route.value.path
@@ -47,7 +54,7 @@ function App() {
       <aside class="banners" aria-label="Notices">
         <Limits />
         {isMixedWithheld.value && !COUNT_MIXED.includes(page) && (
-          <MixedNotice>This page leaves out events</MixedNotice>
+          <MixedNotice>This page may leave out events</MixedNotice>
         )}
         {lostSince.value !== undefined && (
           <Notice tone="warn" role="status">

@@ -8,7 +8,6 @@ import { type Segment, SegmentBuilder } from '../../../features/counts/segment.t
 import { Selection } from '../../../features/counts/selection.ts'
 import type { Activity } from '../../../history/activity.ts'
 import { call, checked } from './rpc.ts'
-import { isMixedWithheld } from './withheld.ts'
 
 export interface ListedEvent extends Activity {
   /** Unique in the ledger. */
@@ -60,7 +59,6 @@ interface Paging {
 export async function listEvents(filter: EventFilter, { limit, cursor, signal }: Paging) {
   const params = { ...filter, limit, ...(cursor !== undefined && { cursor }) }
   const { events, entries, ...page } = await call('event.list', params, { signal })
-  if (page.mixed) isMixedWithheld.value = true
   const byIndex = new Map(entries.map((view) => [view.index, eventsIn(view)]))
   const listed = events.flatMap(({ index, position }) => byIndex.get(index)?.[position] ?? [])
   checked(() => {

@@ -15,10 +15,16 @@ const send = batchingSend(fetchRequest)
 const ANSWER_MS = 120_000
 
 let onWrong: (reason: string) => void = () => {}
+let onMixed = (): void => {}
 
 /** Sets the function that is told of each answer that does not belong to its question. */
 export function onWrongAnswer(listener: (reason: string) => void): void {
   onWrong = listener
+}
+
+/** Sets the function that is told when a query, count or list lacks events because they are in mixed batches. */
+export function onMixedWithheld(listener: () => void): void {
+  onMixed = listener
 }
 
 /** Runs a check of `api/answers.ts`, and reports if it fails. */
@@ -36,7 +42,9 @@ export const call: LedgerReader['call'] = async (method, ...[params, options]) =
   try {
     // Without retries: a page shows at once that the node is gone, and asks again by itself.
     const node = { rpc: location.origin, send }
-    return (await callLedger(node, method, params, { ...options, timeoutMs: ANSWER_MS })) as never
+    const result = await callLedger(node, method, params, { ...options, timeoutMs: ANSWER_MS })
+    if ((result as { readonly mixed?: unknown } | null)?.mixed) onMixed()
+    return result as never
   } catch (error) {
     if (error instanceof WrongAnswer) onWrong(error.message)
     if (!(error instanceof ClientError)) throw error

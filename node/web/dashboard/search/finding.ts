@@ -3,7 +3,6 @@
 import { RpcError } from '../../../api/errors.ts'
 import type { EntryView } from '../../../api/results.ts'
 import { call } from '../ledger/rpc.ts'
-import { isMixedWithheld } from '../ledger/withheld.ts'
 import type { Search } from './search.ts'
 
 const RETRY_MS = 1_000
@@ -30,7 +29,6 @@ export async function* pagesOf(
   for (let next = cursor, isFirst = true; isFirst || next !== undefined; isFirst = false) {
     const params = { ...search, order, limit, ...(next !== undefined && { cursor: next }) }
     const page = await patiently(() => call('entry.query', params, { signal }))
-    if (page.mixed?.length) isMixedWithheld.value = true
     yield page
     next = page.next
   }
