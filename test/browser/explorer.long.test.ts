@@ -127,6 +127,7 @@ describe('the Explorer', function () {
     const [latest] = await column('when')
     await page.click('.pager >> text=Next')
     await page.waitForSelector(`.found time:text-is("${latest.slice(-19)}")`, { state: 'detached' })
+    await page.waitForSelector('.found tbody tr:nth-child(2) a')
     const times = await column('when')
     await page.click('.found tbody tr:nth-child(2) a')
     await page.waitForSelector('.drawer >> text=This is event')

@@ -123,6 +123,7 @@ describe('the frame of the dashboard', function () {
         assert.ok(isSeen, `${width}x${height}: ${await focused()}`)
       }
       await open('#/')
+      await page.waitForSelector('#search', { state: 'detached' })
     }
   })
 

@@ -56,6 +56,8 @@ describe('an open Overview', function () {
       const isComplete = (kinds: Set<string>) =>
         ['event.list', '/tile'].every((start) => [...kinds].some((kind) => kind.startsWith(start)))
       await until(() => isComplete(simulated) && isComplete(real), 60_000)
+      // The assertion shows what differs.
+      await until(() => real.symmetricDifference(simulated).size === 0, 10_000).catch(() => {})
       assert.deepEqual([...simulated].sort(), [...real].sort())
     } finally {
       assert.equal(close().refused, 0)

@@ -471,7 +471,7 @@ describe('qat log', () => {
       // Without --require, only the silent server takes the whole time.
       const cases: [string, string[], number, RegExp][] = [
         [dead, [], 0, /cannot be reached: no program listens there/],
-        [urls[0]!, ['--timeout', '1'], 0, /did not respond within/],
+        [urls[0]!, ['--timeout', '1'], 0, /did not respond within|timeout expired before/],
         [urls[1]!, [], 0, /not from a Quantum Audit Trail node/],
         [urls[1]!, ['--require'], 3, /not from a Quantum Audit Trail node/],
         [

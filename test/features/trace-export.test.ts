@@ -57,7 +57,13 @@ describe('the export of traces', () => {
     })
     await once(receiver.listen(0, '127.0.0.1'), 'listening')
     const url = `http://127.0.0.1:${(receiver.address() as AddressInfo).port}/`
-    const hasty = { ...systemClock, after: (ms: number, fn: () => void) => systemClock.after(ms / 25, fn) }
+    // Every timeout expires when the first request arrives.
+    const first = once(receiver, 'request')
+    const after = (_ms: number, fn: () => void) => {
+      void first.then(fn)
+      return () => {}
+    }
+    const hasty = { ...systemClock, after }
     const exporter = new SpanExporter(url, { ...kernel, clock: hasty, meters: createMeters({}) })
     for (let i = 0; i < 8_192; i++) exporter.add(SPAN)
     await exporter.close()

@@ -130,11 +130,11 @@ describe('a node that catches up in several parts', () => {
   it('hands a part to Raft only when the one before is applied, and keeps no more than three', async () => {
     const node = await follower()
     node.puller.pullTo(BLOCKS)
-    await until(() => node.asked.length === 3)
+    await until(() => node.asked.length === 3 && node.installed.length === 1)
     await new Promise((resolve) => setTimeout(resolve, 50))
     assert.deepEqual([node.asked, node.installed], [[1, 3, 5], [[1, 2]]])
     await node.apply()
-    await until(() => node.installed.length === 2)
+    await until(() => node.installed.length === 2 && node.asked.length >= 4)
     await new Promise((resolve) => setTimeout(resolve, 50))
     assert.deepEqual(node.asked, [1, 3, 5, 7])
     node.puller.stop()
@@ -173,7 +173,7 @@ describe('a node that catches up in several parts', () => {
   it('installs nothing more once it is stopped', async () => {
     const node = await follower()
     node.puller.pullTo(BLOCKS)
-    await until(() => node.asked.length === 3)
+    await until(() => node.asked.length === 3 && node.installed.length === 1)
     node.puller.stop()
     await node.apply()
     await new Promise((resolve) => setTimeout(resolve, 50))

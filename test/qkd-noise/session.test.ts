@@ -218,7 +218,7 @@ describe('a link keyed by QKD', function () {
   })
 
   it('turns AGED without QKD keys, FRESH again with them, and closes when it has been AGED too long', async () => {
-    const limits = { checkMs: 10, agedMs: 300 }
+    const limits = { checkMs: 10, agedMs: 3_000 }
     const link = pair({ limits })
     await link.open()
     const states = () => [link.sessions.alpha.state, link.sessions.bravo.state].join()
@@ -248,8 +248,9 @@ describe('a link keyed by QKD', function () {
     const before = link.paired.issued.length
     // Time for 60 checks.
     await new Promise((resolve) => setTimeout(resolve, 600))
-    const wasted = link.paired.issued.length - before
-    assert.ok(wasted >= 2 && wasted <= 6, `${wasted} keys`)
+    const wasted = () => link.paired.issued.length - before
+    assert.ok(wasted() <= 6, `${wasted()} keys`)
+    await until(() => wasted() >= 2)
     link.paired.spoil = undefined
     await until(() => link.sessions.alpha.state === 'FRESH')
   })

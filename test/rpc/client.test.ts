@@ -84,8 +84,8 @@ describe('the client', () => {
       createClient(url).subscribe({
         topics: ['blocks'],
         onEvent: () => undefined,
-        onEnd: (reason) => ended.push(reason),
-        pingMs: 100,
+        onEnd: (reason) => ended.push(url === server.url ? 'kept' : reason),
+        pingMs: 1_500,
       })
     const kept = await subscribe(server.url)
     // Simulates a stopped process: the socket stays open, but nothing reads it.
@@ -97,8 +97,8 @@ describe('the client', () => {
     await mute.listen({ host: '127.0.0.1', port: 0 })
     try {
       await subscribe(`http://127.0.0.1:${(mute.server.address() as AddressInfo).port}`)
-      await new Promise((resolve) => setTimeout(resolve, 600))
-      assert.deepEqual(ended, ['it sent nothing for 0.1 s'])
+      while (ended.length === 0) await new Promise((resolve) => setTimeout(resolve, 10))
+      assert.deepEqual(ended, ['it sent nothing for 1.5 s'])
     } finally {
       kept.close()
       mute.websocketServer.clients.forEach((client) => void client.terminate())

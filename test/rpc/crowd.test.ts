@@ -126,7 +126,8 @@ describe('many unknown clients', () => {
     const request = `${head}content-length: ${body.length}\r\n\r\n${body}`
     const unread = dial(request).pause()
     const done = dial(`${head}content-length: 2\r\n\r\n{}`)
-    await delay(1_000)
+    await until(async () => (await server.counted('none', 'slow-consumer')) > 0)
+    await delay(600)
     assert.equal(await server.counted('none', 'slow-consumer'), 1)
     assert.ok(!closed.has(done))
     unread.resume()

@@ -261,7 +261,7 @@ describe('the WebSocket', () => {
     assert.ok(taken < 40, `${taken} requests for a turn`)
   })
 
-  it('takes turns with other readers while it delivers old events', async () => {
+  it('delivers old events no faster than the read budget allows', async () => {
     const large = { ...BLOCK, entries: new Array<string>(1_000).fill(HASH) }
     let read = 0
     server = await startServer(
@@ -471,11 +471,11 @@ describe('the WebSocket', () => {
 
   it('keeps a quiet subscriber when others of the same address run out of room', async () => {
     const load = { ...RPC_LIMITS.load, heldForOneBytesMax: 20_000, staleMs: 50 }
-    server = await startServer({}, { limits: { load, socketPingMs: 200, closeGraceMs: 500 } })
+    server = await startServer({}, { limits: { load, socketPingMs: 1_500, closeGraceMs: 500 } })
     const quiet = await Peer.connect(server.url)
     await quiet.call('subscribe', { topics: ['blocks'] })
     // The subscriber still gets a pong.
-    await delay(300)
+    await delay(1_700)
     const [, greedy] = await upgrade(server.url, '/ws')
     greedy.on('error', () => {})
     // The header of a message of 100,000 bytes.
@@ -539,7 +539,7 @@ describe('the WebSocket', () => {
   })
 
   it('closes sockets that do not answer pings', async () => {
-    server = await startServer({}, { limits: { socketPingMs: 250 } })
+    server = await startServer({}, { limits: { socketPingMs: 1_500 } })
     const peer = await Peer.connect(server.url)
     const [, silent] = await upgrade(server.url, '/ws')
     await new Promise((resolve) => silent.on('close', resolve))

@@ -55,8 +55,12 @@ describe('the queue of a spool', () => {
 
   it('serves writers in the order in which they came, so that none waits for long', async () => {
     const numbers: Promise<number>[] = []
+    const turns = () => readdir(join(dir, 'turns')).catch((): string[] => [])
     for (let i = 0; i < 20; i++) {
-      numbers.push(append(new Queue(dir), eventOf(`${i}`)))
+      const before = await turns()
+      let isDone = false
+      numbers.push(append(new Queue(dir), eventOf(`${i}`)).finally(() => (isDone = true)))
+      while (!isDone && (await turns()).every((turn) => before.includes(turn))) await sleep(1)
       await sleep(2)
     }
     const inOrder = Array.from({ length: 20 }, (_, i) => i + 1)
