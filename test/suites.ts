@@ -29,7 +29,7 @@ export const SUITES: readonly Suite[] = [
     tests: ['test/**/*.test.ts'],
     except: ['test/**/*.long.test.ts'],
     programs: ['actionlint', 'go', 'prometheus'],
-    seconds: 290,
+    seconds: 265,
     alone: true,
     maySkip: 'some tests need root, systemd, an old Node or the public test data',
   },

@@ -12,6 +12,8 @@ const INSTALL_SECONDS = 30 * 60
  */
 const AT_LOW_PRIORITY = ['sh', '-c', 'echo 19 2>/dev/null >/proc/self/autogroup; exec nice -n 19 "$@"', 'sh']
 const MOCHA = [process.execPath, 'node/bin/run.js', 'node_modules/mocha/bin/mocha.js', '--reporter', 'spec']
+/** For long tests that set none. Two suites share the machine, so the 20 s of quick tests are too few. */
+const TIMEOUT = ['--timeout', '60000']
 
 export interface Run {
   /** The repository. */
@@ -97,7 +99,7 @@ async function runSuite(suite: Suite, installed: ReadonlyMap<string, Ended>, run
     path.push(output.trimEnd().split('\n').at(-1)!)
   }
   const ended = await runCommand({
-    argv: suite.command ?? [...MOCHA, ...testFilesOf(suite, run.root)],
+    argv: suite.command ?? [...MOCHA, ...TIMEOUT, ...testFilesOf(suite, run.root)],
     cwd: run.root,
     env: { ...process.env, PATH: [...path, process.env.PATH].join(delimiter), NO_COLOR: '1', QAT_CI: '1' },
     log: join(run.logs, `${suite.name}.log`),

@@ -24,7 +24,8 @@ import { certify, exampleLeaves, LEAF, recordsIn, treeOf } from '../light/fixtur
 import { manyProofs } from '../light/many-proofs.ts'
 import { assertAccessible, launchChromium } from './chromium.ts'
 
-describe('the page of proofs in Chromium', () => {
+describe('the page of proofs in Chromium', function () {
+  this.timeout(90_000)
   let browser: Browser | undefined
   let folder: string
   let page: Page

@@ -6,7 +6,7 @@ import { EVENT, type Harness, READER_TOKEN, sha256Hex, startServer, VIEW } from 
 import { launchChromium } from './chromium.ts'
 
 describe('the pages of a node that answers only people whom it knows', function () {
-  this.timeout(30_000)
+  this.timeout(60_000)
   let browser: Browser | undefined
   let server: Harness
   let page: Page
