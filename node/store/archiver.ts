@@ -4,7 +4,6 @@
  * 2. One batch adds it to the catalog, and marks the version that it replaces for deletion.
  * 3. The segment is verified again, unless that has just happened. The local copies are freed, and then the state says so.
  */
-
 import { equalBytes } from '../../src/bytes.ts'
 import { invariant } from '../../src/errors.ts'
 import type { Block } from '../../src/ledger/block.ts'

@@ -1,5 +1,4 @@
 /** The frame of the dashboard: navigation, the badge, and the page for the present address. */
-
 import { signal } from '@preact/signals'
 import { render } from 'preact'
 import { useLayoutEffect } from 'preact/hooks'

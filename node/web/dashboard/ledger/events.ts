@@ -1,5 +1,4 @@
 /** Events with their entries. What they say is read here from the signed bytes, so verifying an entry covers it. */
-
 import type { EventFilter } from '../../../api/event-filter.ts'
 import type { EntryView } from '../../../api/results.ts'
 import { WrongAnswer } from '../../../api/wrong-answer.ts'

@@ -1,5 +1,4 @@
 /** Reads the entries of a search: the node answers page by page, and a page may cover a part of the ledger without a result. */
-
 import { RpcError } from '../../../api/errors.ts'
 import type { EntryView } from '../../../api/results.ts'
 import { call } from '../ledger/rpc.ts'
