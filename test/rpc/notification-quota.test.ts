@@ -4,15 +4,12 @@
 import assert from 'node:assert/strict'
 import { RPC_LIMITS } from '../../node/rpc/limits.ts'
 import { NotificationQuota } from '../../node/rpc/notification-quota.ts'
+import { until } from '../support/cluster.ts'
 import { BLOCK, call, HASH, type Harness, startServer, TOKEN } from './fake-service.ts'
 
 const SUBSCRIBE = '{"jsonrpc":"2.0","id":1,"method":"subscribe","params":{"topics":["blocks"]}}'
 /** About 13 kB. */
 const EVENT = { topic: 'blocks', block: { ...BLOCK, entries: new Array<string>(200).fill(HASH) } } as const
-
-async function until(holds: () => boolean): Promise<void> {
-  while (!holds()) await new Promise((resolve) => setTimeout(resolve, 2))
-}
 
 /** Opens Node's WebSocket, with a token if given, and subscribes `times` times. */
 async function subscriber(url: string, times: number, token?: string) {
