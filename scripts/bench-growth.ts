@@ -5,7 +5,7 @@
 import { rm } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { useNativeCode } from '../node/crypto/native.ts'
-import { STORE_VERSION } from '../node/store/keys.ts'
+import { STORE_VERSION } from '../node/store/records/keys.ts'
 import type { Bench } from './bench/bench.ts'
 import { closedLoopOf } from './bench/closed-loops.ts'
 import { BenchCluster } from './bench/cluster.ts'

@@ -12,9 +12,9 @@ import { openLayout } from '../node/devnet/layout.ts'
 import { isUp, untilAll, type Watched } from '../node/devnet/ready.ts'
 import { FILES } from '../node/folder/layout.ts'
 import { createMissingStore } from '../node/folder/mounted-files.ts'
-import { BLOCKS_FOLDER } from '../node/store/block-files.ts'
 import { LedgerStore } from '../node/store/ledger-store.ts'
-import { openStoreFolder } from '../node/store/open-store.ts'
+import { openStoreDirectory } from '../node/store/open-store.ts'
+import { BLOCKS_DIRECTORY } from '../node/store/records/keys.ts'
 import { statusOf } from './bench/cluster.ts'
 import { conclude } from './bench/conclude.ts'
 import { round } from './bench/figures.ts'
@@ -173,7 +173,7 @@ async function pastIn(data: string, { entries, port }: Options, line: Line): Pro
   if (!existsSync(archive)) {
     line.update('writing the archive …')
     const { nodes } = await openLayout({ dir })
-    const kv = await openStoreFolder(join(nodes[0]!.dir, FILES.store))
+    const kv = await openStoreDirectory(join(nodes[0]!.dir, FILES.store))
     const store = await LedgerStore.open(kv, await readFile(join(dir, FILES.genesis)))
     await writeArchive(store, `${archive}.draft`).finally(() => store.close())
     await rename(`${archive}.draft`, archive)
@@ -187,7 +187,8 @@ async function copyNodes(from: string, to: string): Promise<void> {
   for (const found of await readdir(from, { recursive: true, withFileTypes: true })) {
     const name = relative(from, join(found.parentPath, found.name))
     if (found.isDirectory()) await mkdir(join(to, name), { recursive: true, mode: 0o700 })
-    else await (name.split(sep).includes(BLOCKS_FOLDER) ? link : copyFile)(join(from, name), join(to, name))
+    else
+      await (name.split(sep).includes(BLOCKS_DIRECTORY) ? link : copyFile)(join(from, name), join(to, name))
   }
 }
 

@@ -74,6 +74,17 @@ const SHARED_FEATURES = ['sinks/tiles', 'sources/webhooks', 'features/qkd']
 const COMMAND_FILE =
   /^node\/(?:cli|app\/(?:programs|commands)|(?:sources|sinks|features)\/[\w-]+\/commands)\//
 
+/** The files of the store that the rest of the node may import. */
+const STORE_ENTRIES = [
+  'ledger-store.ts',
+  'open-store.ts',
+  'records/api.ts',
+  'blocks/archive/api.ts',
+  'verify/api.ts',
+  'transfer/api.ts',
+  'check/api.ts',
+].map((file) => `/node/store/${file}`)
+
 /** Packages that have one home each, so that they can be replaced there. */
 const HOMES = [
   {
@@ -83,7 +94,7 @@ const HOMES = [
   },
   {
     packages: /^(?:classic-level|abstract-level)$/,
-    homes: ['node/store/level.ts'],
+    homes: ['node/store/records/level.ts'],
     why: 'the stores speak to the Kv interface, and one file knows how LevelDB keeps its promises',
   },
 ]
@@ -295,6 +306,17 @@ describe('the house', () => {
     )
     assert.deepEqual(wrong, [])
     assert.ok(loaded.has('/node/features/qkd/node-qkd.ts'))
+  })
+
+  it('imports the store only through its entry points', () => {
+    const wrong = filesBelow('node')
+      .filter(({ path }) => !path.startsWith('node/store/'))
+      .flatMap((file) =>
+        importsOf(file)
+          .filter((specifier) => specifier.startsWith('/node/store/') && !STORE_ENTRIES.includes(specifier))
+          .map((specifier) => `${file.path} imports ${specifier}`),
+      )
+    assert.deepEqual(wrong, [])
   })
 
   it('imports cli/ only from command files, so that library code never prints or prompts', () => {

@@ -7,18 +7,16 @@ import { boundedLog } from '../platform/bounded-log.ts'
 import { systemClock } from '../platform/clock.ts'
 import type { Logger } from '../platform/logger.ts'
 import { OperationError } from '../platform/operation-error.ts'
-import type { ArchiveSetting } from '../store/archiver.ts'
-import type { StoreKv } from '../store/indexed-kv.ts'
-import { migrateStore } from '../store/migrate.ts'
-import { openStoreFolder, type StoreFolderOptions } from '../store/open-store.ts'
+import { openStoreDirectory, type StoreDirectoryOptions, type StoreKv } from '../store/open-store.ts'
+import { type ArchiveSetting, migrateStore } from '../store/transfer/api.ts'
 
 /** Opens the store of a starting node. One of an earlier layout is upgraded if it is to have an archive. */
 export async function openNodeStore(
   folder: string,
-  options: StoreFolderOptions,
+  options: StoreDirectoryOptions,
   logger: Logger,
 ): Promise<StoreKv> {
-  const open = () => openStoreFolder(folder, options)
+  const open = () => openStoreDirectory(folder, options)
   const kv = await open()
   if (options.archive === undefined || kv.archive) return kv
   await kv.close()

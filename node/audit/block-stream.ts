@@ -2,8 +2,7 @@
  * The blocks of a source by height. The audit reads ahead, and may read a block again. Blocks that it has passed are
  * dropped.
  */
-import type { Place } from '../store/block-inspector.ts'
-import type { Sifted } from '../store/sift.ts'
+import type { Place, Sifted } from '../store/verify/api.ts'
 import type { AuditSource, Run } from './source.ts'
 
 export class BlockStream {

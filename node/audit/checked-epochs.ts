@@ -8,7 +8,7 @@ import { invariant } from '../../src/errors.ts'
 import { type EpochBlock, firstEpochStart, OpenEpoch, utcDay } from '../../src/ledger/epoch.ts'
 import { breakInChain } from '../../src/ledger/epoch-chain.ts'
 import type { EpochRecord } from '../../src/ledger/epoch-record.ts'
-import type { Inspected, Place } from '../store/block-inspector.ts'
+import type { Inspected, Place } from '../store/verify/api.ts'
 
 export interface EpochCounts {
   /** How many signed records were compared with the blocks. */

@@ -8,7 +8,7 @@ import type { Member } from '../../src/ledger/member.ts'
 import { matches } from '../../src/ledger/pattern.ts'
 import { whyEmpty, whyNeverListed, whyNoSubmitter } from '../../src/light/unanswerable.ts'
 import { unanswerable } from '../client/complete-asked.ts'
-import { type Inspected, leafHashesIn } from '../store/block-inspector.ts'
+import { type Inspected, leafHashesIn } from '../store/verify/api.ts'
 
 export interface ListFilter {
   /** Patterns, which one event must all match. */

@@ -4,7 +4,7 @@
  */
 import { formatInstant } from '../../src/json.ts'
 import { lateMsMax } from '../../src/limits.ts'
-import type { Place } from '../store/block-inspector.ts'
+import type { Place } from '../store/verify/api.ts'
 
 export interface LateBlock {
   readonly block: number

@@ -1,6 +1,6 @@
 /** Collects what an audit needs to check that the admins let the pruned entries go, by the rule of all readers. */
 import { allowsPruning } from '../../src/ledger/retention-decision.ts'
-import type { Inspected } from '../store/block-inspector.ts'
+import type { Inspected } from '../store/verify/api.ts'
 
 export interface SavedPruning {
   /** After how many days the admins let the first entries go, by any decision so far. */

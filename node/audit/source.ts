@@ -1,6 +1,6 @@
 /** Where an audit reads a ledger from. The audit verifies everything that a source returns. */
 import { QatError } from '../../src/errors.ts'
-import type { Place } from '../store/block-inspector.ts'
+import type { Place } from '../store/verify/api.ts'
 
 /** The source is in order, but no longer has the blocks that the audit needs next. */
 export class PrunedError extends QatError<'pruned'> {

@@ -2,8 +2,8 @@
 import { decodeSyncAnswer, type SyncAnswer } from '../../src/light/sync.ts'
 import { parseCheckpoint } from '../../src/notes/checkpoint.ts'
 import { parseNote } from '../../src/notes/note.ts'
-import { BackupReader } from '../store/backup-file.ts'
-import { claimedPlace } from '../store/block-inspector.ts'
+import { BackupReader } from '../store/transfer/api.ts'
+import { claimedPlace } from '../store/verify/api.ts'
 import { blocksToDate } from './late-blocks.ts'
 import type { AuditSource, Run } from './source.ts'
 

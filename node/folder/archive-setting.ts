@@ -1,8 +1,8 @@
 /** The setting `archive` of a node, as its store needs it. */
 import { resolve, sep } from 'node:path'
 import { OperationError } from '../platform/operation-error.ts'
-import { refuseCredentials } from '../store/archive/open-bucket.ts'
-import { type ArchiveSetting, SEGMENT_BYTES } from '../store/archiver.ts'
+import { refuseCredentials, SEGMENT_BYTES } from '../store/blocks/archive/api.ts'
+import type { ArchiveSetting } from '../store/transfer/api.ts'
 import { ARCHIVE_KEEP_MIB, type NodeSettings } from './config-file.ts'
 import { FILES } from './layout.ts'
 

@@ -10,20 +10,24 @@ import { errorCode } from '../../src/errors.ts'
 import { isObject } from '../../src/json.ts'
 import { syncFolder } from '../platform/durable-file.ts'
 import { isWithoutRole, tokensFromJson } from '../rpc/tokens.ts'
-import type { OnProgress } from '../store/backup.ts'
-import { checkedKv } from '../store/checked-kv.ts'
-import { DISK_RESERVE_BYTES } from '../store/disk-space.ts'
-import { META, STORE_VERSION_OF_PLAIN_RAFT } from '../store/keys.ts'
-import type { Kv } from '../store/kv.ts'
-import { LedgerStore } from '../store/ledger-store.ts'
-import { type LevelOptions, openLevel } from '../store/level.ts'
-import { hasStore } from '../store/level-files.ts'
-import { migrateStore } from '../store/migrate.ts'
-import { openStoreFolder } from '../store/open-store.ts'
-import { checkVersion, layoutOf, refuseUnknown } from '../store/records.ts'
-import { siftValue } from '../store/sift.ts'
-import { StoreError } from '../store/store-error.ts'
-import { upgradeWrites } from '../store/upgrade.ts'
+import { LedgerStore, StoreError } from '../store/ledger-store.ts'
+import { openStoreDirectory } from '../store/open-store.ts'
+import {
+  checkedKv,
+  checkVersion,
+  DISK_RESERVE_BYTES,
+  hasStore,
+  type Kv,
+  type LevelOptions,
+  layoutOf,
+  META,
+  openLevel,
+  refuseUnknown,
+  STORE_VERSION_OF_PLAIN_RAFT,
+  siftValue,
+  upgradeWrites,
+} from '../store/records/api.ts'
+import { migrateStore, type OnProgress } from '../store/transfer/api.ts'
 import { ConfigFile } from './config-file.ts'
 import {
   EARLIER_CONFIG,
@@ -110,7 +114,7 @@ export async function upgradeIndexes(dir: string, onProgress?: OnProgress): Prom
   const folder = join(dir, FILES.store)
   if (!(await hasStore(folder))) return false
   const { genesis } = await readNodeFolder(dir)
-  const kv = await openStoreFolder(folder, { create: false })
+  const kv = await openStoreDirectory(folder, { create: false })
   const { statements, values } = await LedgerStore.open(kv, genesis)
     .then((store) => store.completeIndexes())
     .finally(() => kv.close())

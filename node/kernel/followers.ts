@@ -11,8 +11,7 @@ import { errorMessage } from '../../src/errors.ts'
 import { Backoff, pause } from '../platform/backoff.ts'
 import type { Clock } from '../platform/clock.ts'
 import type { Logger } from '../platform/logger.ts'
-import { cursorKey } from '../store/keys.ts'
-import type { Kv } from '../store/kv.ts'
+import { cursorKey, type Kv } from '../store/records/api.ts'
 import type { FeedItem, FollowOptions, LedgerService } from './service.ts'
 
 export interface Follower extends Pick<FollowOptions, 'until' | 'filter'> {

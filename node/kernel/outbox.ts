@@ -18,8 +18,7 @@ import { type Answer, type Decision, type WritePolicy, writeAll } from '../api/w
 import { pause } from '../platform/backoff.ts'
 import type { Clock } from '../platform/clock.ts'
 import type { Logger } from '../platform/logger.ts'
-import { OUTBOX, outboxKey } from '../store/keys.ts'
-import type { Kv } from '../store/kv.ts'
+import { type Kv, OUTBOX, outboxKey } from '../store/records/api.ts'
 import { type LedgerService, ServiceError } from './service.ts'
 
 export interface OutboxPorts {

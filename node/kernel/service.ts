@@ -21,7 +21,7 @@ import type {
   Submission,
 } from '../api/results.ts'
 import type { Stage } from '../api/stages.ts'
-import type { Pruned } from '../store/pruning.ts'
+import type { Pruned } from '../store/ledger-store.ts'
 
 /** Reports the cost of a read, in bytes. */
 export type OnRead = (bytes: number) => void
@@ -223,7 +223,7 @@ export interface PruneRules {
 /** Removes the content of old entries from this node. */
 export interface Pruner {
   /**
-   * Prunes an applied block: see store/pruning.ts. Returns undefined if the block is too new for that. Throws ServiceError
+   * Prunes an applied block: see store/chain/pruning.ts. Returns undefined if the block is too new for that. Throws ServiceError
    * not-final while its epoch has no final leaf.
    */
   prune(height: number, rules: PruneRules): Promise<Pruned | undefined>

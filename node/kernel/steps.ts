@@ -3,7 +3,7 @@
  * clock, in ms. The calls come from the middle of ordering: they must be quick, and must not throw.
  */
 import type { Entry } from '../../src/ledger/entry.ts'
-import type { AppliedBlock } from '../store/derived.ts'
+import type { AppliedBlock } from '../store/ledger-store.ts'
 
 export type { AppliedBlock }
 

@@ -9,8 +9,7 @@ import { errorMessage, invariant, type QatError } from '../../src/errors.ts'
 import type { Clock } from '../platform/clock.ts'
 import type { Logger } from '../platform/logger.ts'
 import { SerialQueue } from '../platform/serial-queue.ts'
-import type { LedgerStore } from '../store/ledger-store.ts'
-import { StoreError } from '../store/store-error.ts'
+import { type LedgerStore, StoreError } from '../store/ledger-store.ts'
 import type { Replica } from './replica/replica.ts'
 
 /** Interval for checking the free space, and whether a disk that failed works again. */

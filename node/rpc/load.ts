@@ -13,7 +13,7 @@ import { type OnRead, type Sender, ServiceError } from '../kernel/service.ts'
 import { type Clock, nextTurn, sleep } from '../platform/clock.ts'
 import { FairQueue, type FairQueueLimits } from '../platform/fair-queue.ts'
 import { Pacer } from '../platform/pacer.ts'
-import { quickReads } from '../store/quick-reads.ts'
+import { quickReads } from '../store/records/api.ts'
 
 export interface LoadLimits {
   /** Concurrent reads, and reads that wait for their turn: of lookups, and again of the others. */

@@ -15,30 +15,43 @@ import { refOf } from '../../consensus/log.ts'
 import { utf8 } from '../../src/bytes.ts'
 import type { ChainState } from '../../src/ledger/chain.ts'
 import { type Genesis, readGenesis } from '../../src/ledger/genesis.ts'
-import { AppliedChain } from './applied-chain.ts'
-import type { Archive } from './archive.ts'
-import type { BlockFacts } from './block-facts.ts'
-import { Certificates } from './certificates.ts'
-import { checkedKv } from './checked-kv.ts'
-import type { AppliedBlock } from './derived.ts'
-import { DISK_RESERVE_BYTES } from './disk-space.ts'
-import { Imports } from './imports.ts'
-import type { StoreKv } from './indexed-kv.ts'
-import { META } from './keys.ts'
-import type { Kv } from './kv.ts'
-import { LeafIndex } from './leaf-index.ts'
-import type { LiveIndex } from './live-index.ts'
-import type { MemberHistory } from './member-history.ts'
-import { PendingStore } from './pending-store.ts'
-import { Promises } from './promises.ts'
-import { Pruning } from './pruning.ts'
-import { logWrites, RaftLog, toRaftBlock } from './raft-log.ts'
-import * as records from './records.ts'
-import { Scrubbing } from './scrubbing.ts'
-import { damaged } from './store-error.ts'
-import type { TreeStore } from './tree-store.ts'
-import { ValueList } from './value-list.ts'
-import { type CorruptRead, watchedKv } from './watched-kv.ts'
+import { DISK_RESERVE_BYTES } from './base/disk.ts'
+import { corruption } from './base/store-error.ts'
+import type { Archive } from './blocks/archive/archive.ts'
+import { AppliedChain } from './chain/applied-chain.ts'
+import { Imports } from './chain/imports.ts'
+import { LeafIndex } from './chain/leaf-index.ts'
+import { Pruning } from './chain/pruning.ts'
+import { logWrites, RaftLog, toRaftBlock } from './chain/raft-log.ts'
+import { ValueList } from './chain/value-list.ts'
+import type { AppliedBlock } from './index/derived.ts'
+import type { StoreKv } from './index/indexed-kv.ts'
+import type { LiveIndex } from './index/live-index.ts'
+import type { BlockFacts } from './records/block-facts.ts'
+import { Certificates } from './records/certificates.ts'
+import { checkedKv } from './records/checked-kv.ts'
+import { META } from './records/keys.ts'
+import type { Kv } from './records/kv.ts'
+import type { MemberHistory } from './records/member-history.ts'
+import * as meta from './records/meta.ts'
+import { PendingStore } from './records/pending-store.ts'
+import { Promises } from './records/promises.ts'
+import type { TreeStore } from './records/tree-store.ts'
+import { type CorruptRead, watchedKv } from './records/watched-kv.ts'
+import { Scrubbing } from './scrub/scrubbing.ts'
+
+export { corruption, foreignStore, StoreError } from './base/store-error.ts'
+export type { AppliedChain } from './chain/applied-chain.ts'
+export type { Pruned } from './chain/pruning.ts'
+export { toRaftBlock } from './chain/raft-log.ts'
+export { VALUES_READ_MAX } from './chain/value-list.ts'
+export type { AppliedBlock } from './index/derived.ts'
+export type { IndexEvent } from './index/index-upkeep.ts'
+export type { BlockFacts } from './records/block-facts.ts'
+export type { MemberHistory } from './records/member-history.ts'
+export type { Checkpointed, Recovering } from './records/meta.ts'
+export type { TreeStore } from './records/tree-store.ts'
+export { appliedRetention } from './scrub/tombstone-check.ts'
 
 export interface StoreOptions {
   /**
@@ -90,7 +103,7 @@ export class LedgerStore {
     this.log = new RaftLog(kv, this.chain)
     this.values = new ValueList(kv, this.chain)
     this.leaves = new LeafIndex(kv, this.chain, this.values)
-    this.promises = new Promises(kv, this.log, this.chain)
+    this.promises = new Promises(kv, this.chain)
     this.certificates = new Certificates(kv, this.chain)
     this.pending = new PendingStore(kv)
     this.imports = new Imports(kv, this.chain)
@@ -110,25 +123,25 @@ export class LedgerStore {
   ): Promise<LedgerStore> {
     const { fresh = false, reserveBytes = DISK_RESERVE_BYTES } = options
     const genesis = founding instanceof Uint8Array ? readGenesis(founding) : founding
-    await records.checkLayout(raw)
+    await meta.checkLayout(raw)
     const kv = checkedKv(raw)
     const store = new LedgerStore(kv, genesis, reserveBytes, raw)
     const version = await kv.get(META.version)
     if (version !== undefined) {
-      records.checkVersion(version, genesis.block.id)
+      meta.checkVersion(version, genesis.block.id)
       await store.chain.reload()
       return store
     }
-    for await (const _ of kv.range(ANYTHING)) throw damaged('The store has lost its version record.')
+    for await (const _ of kv.range(ANYTHING)) throw corruption('The store has lost its version record.')
     await store.chain.apply(
       [{ block: genesis.block, entries: [] }],
       [
-        records.versionWrite(genesis.block.id),
-        records.hardStateWrite(records.NO_HARD_STATE),
-        records.certifiedWrite({ block: refOf(toRaftBlock(genesis.block)), proof: { kind: 'genesis' } }),
-        records.cosignedWrite(records.NOTHING_COSIGNED),
+        meta.versionWrite(genesis.block.id),
+        meta.hardStateWrite(meta.NO_HARD_STATE),
+        meta.certifiedWrite({ block: refOf(toRaftBlock(genesis.block)), proof: { kind: 'genesis' } }),
+        meta.cosignedWrite(meta.NOTHING_COSIGNED),
         ...logWrites([genesis.block]),
-        ...(fresh ? [] : [records.recoveringWrite({ keys: [], why: 'lost' })]),
+        ...(fresh ? [] : [meta.recoveringWrite({ keys: [], why: 'lost' })]),
       ],
     )
     return store

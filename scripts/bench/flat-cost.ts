@@ -10,10 +10,10 @@ import { FILES } from '../../node/folder/layout.ts'
 import { SCRUB_SHARE } from '../../node/ledger/scrub/scrubber.ts'
 import { systemClock } from '../../node/platform/clock.ts'
 import { Throttle } from '../../node/platform/throttle.ts'
-import { Archiver, archiveAll } from '../../node/store/archiver.ts'
-import { BLOCKS_FOLDER } from '../../node/store/block-files.ts'
 import { LedgerStore } from '../../node/store/ledger-store.ts'
-import { openStoreFolder } from '../../node/store/open-store.ts'
+import { openStoreDirectory } from '../../node/store/open-store.ts'
+import { BLOCKS_DIRECTORY } from '../../node/store/records/keys.ts'
+import { Archiver, archiveAll } from '../../node/store/transfer/archiver.ts'
 import type { Line } from '../support/terminal.ts'
 import { closedLoopOf } from './closed-loops.ts'
 import { BenchCluster } from './cluster.ts'
@@ -184,7 +184,7 @@ async function archivedDisk({ data, small }: FlatCostOptions): Promise<number> {
 }
 
 function bytesBesideBlocks(dir: string): Promise<number> {
-  return bytesIn(dir, (path) => !path.includes(join(FILES.store, BLOCKS_FOLDER)))
+  return bytesIn(dir, (path) => !path.includes(join(FILES.store, BLOCKS_DIRECTORY)))
 }
 
 async function inStore<T>(
@@ -192,7 +192,7 @@ async function inStore<T>(
   work: (store: LedgerStore) => Promise<T>,
   archive?: string,
 ): Promise<T> {
-  const kv = await openStoreFolder(join(folder, FILES.store), { create: false, archive })
+  const kv = await openStoreDirectory(join(folder, FILES.store), { create: false, archive })
   try {
     return await work(await LedgerStore.open(kv, await readFile(join(folder, FILES.genesis))))
   } finally {

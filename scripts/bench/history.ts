@@ -7,9 +7,9 @@ import { dirname, join, relative, sep } from 'node:path'
 import { readKeyFile } from '../../node/crypto/keyfile.ts'
 import { opensslSuite } from '../../node/crypto/openssl.ts'
 import { FILES } from '../../node/folder/layout.ts'
-import { BLOCKS_FOLDER } from '../../node/store/block-files.ts'
 import { LedgerStore } from '../../node/store/ledger-store.ts'
-import { openStoreFolder } from '../../node/store/open-store.ts'
+import { openStoreDirectory } from '../../node/store/open-store.ts'
+import { BLOCKS_DIRECTORY } from '../../node/store/records/keys.ts'
 import { keyId } from '../../src/crypto/keys.ts'
 import type { Signer } from '../../src/crypto/suite.ts'
 import { sealBlock } from '../../src/ledger/block.ts'
@@ -48,7 +48,7 @@ export async function writeHistory(options: HistoryOptions): Promise<number> {
   const signer = await signerOf(proposer.dir, FILES.nodeKey)
   const keyed = { keyid: keyId(signer.publicKey), signer }
   let size: number
-  const kv = await openStoreFolder(join(proposer.dir, FILES.store))
+  const kv = await openStoreDirectory(join(proposer.dir, FILES.store))
   try {
     const store = await LedgerStore.open(kv, genesis)
     // All nodes have cosigned the end, so the promises in one store are valid for all.
@@ -87,7 +87,7 @@ async function inStore<T>(
   genesis: Uint8Array,
   work: (store: LedgerStore) => Promise<T>,
 ): Promise<T> {
-  const kv = await openStoreFolder(join(dir, FILES.store))
+  const kv = await openStoreDirectory(join(dir, FILES.store))
   try {
     return await work(await LedgerStore.open(kv, genesis))
   } finally {
@@ -131,7 +131,9 @@ export async function copyShared(source: string, target: string): Promise<void> 
   )
   for (const file of files) {
     const put =
-      shared.has(file) || file.split(sep).includes(BLOCKS_FOLDER) || file.endsWith('.idx') ? link : copyFile
+      shared.has(file) || file.split(sep).includes(BLOCKS_DIRECTORY) || file.endsWith('.idx')
+        ? link
+        : copyFile
     await put(join(source, file), join(target, file))
   }
 }

@@ -3,11 +3,11 @@
  * reports at each power of ten what the keys since the one before have cost, with all background work.
  */
 import { createCipheriv } from 'node:crypto'
-import { encodeFacts } from '../../node/store/block-facts.ts'
-import { checkedKv } from '../../node/store/checked-kv.ts'
-import { eventHashKey, factsKey } from '../../node/store/keys.ts'
-import { openStoreFolder } from '../../node/store/open-store.ts'
-import { appliedWrite, versionWrite } from '../../node/store/records.ts'
+import { openStoreDirectory } from '../../node/store/open-store.ts'
+import { encodeFacts } from '../../node/store/records/block-facts.ts'
+import { checkedKv } from '../../node/store/records/checked-kv.ts'
+import { eventHashKey, factsKey } from '../../node/store/records/keys.ts'
+import { appliedWrite, versionWrite } from '../../node/store/records/meta.ts'
 import { u64 } from '../../src/bytes.ts'
 import { bar, type Line } from '../support/terminal.ts'
 import type { Conclusion } from './conclude.ts'
@@ -51,9 +51,9 @@ export async function storeAlone({
   dir,
   line,
 }: StoreAloneOptions): Promise<Pick<Conclusion, 'figures' | 'tables'>> {
-  const empty = checkedKv(await openStoreFolder(dir))
+  const empty = checkedKv(await openStoreDirectory(dir))
   await empty.write([versionWrite(NO_HASH, layout)], true).finally(() => empty.close())
-  let raw = await openStoreFolder(dir)
+  let raw = await openStoreDirectory(dir)
   const rows: number[][] = []
   const batches = Math.ceil(keys / BATCH_KEYS)
   try {
@@ -75,7 +75,7 @@ export async function storeAlone({
       const written = ((await diskBytesOf(process.pid)) ?? Number.NaN) - bytesBefore
       const onDisk = await bytesIn(dir)
       const openMs = await cpuMsFor(async () => {
-        raw = await openStoreFolder(dir)
+        raw = await openStoreDirectory(dir)
       })
       const readMs = await cpuMsFor(async () => {
         for (let i = 0; i < READ_BATCHES; i++) {

@@ -1,9 +1,9 @@
 /** Writes all blocks of a store to an archive, and leaves the store as it is. */
 import { openBlobStore } from '../../node/blob/open.ts'
-import { SegmentWriter } from '../../node/store/archive/segment.ts'
-import { segmentPath } from '../../node/store/archive/segment-name.ts'
+import { SegmentWriter } from '../../node/store/blocks/archive/segment.ts'
+import { segmentPath } from '../../node/store/blocks/archive/segment-name.ts'
 import type { LedgerStore } from '../../node/store/ledger-store.ts'
-import { certificateSize } from '../../node/store/records.ts'
+import { certificateSize } from '../../node/store/records/meta.ts'
 import { decodeBlock } from '../../src/ledger/block.ts'
 
 const SEGMENT_BYTES = 16 * 2 ** 20

@@ -6,10 +6,10 @@ import { join } from 'node:path'
 import { CreateBucketCommand, ListObjectVersionsCommand, PutObjectLegalHoldCommand } from '@aws-sdk/client-s3'
 import { BlobServiceClient } from '@azure/storage-blob'
 import { openBlobStore } from '../../node/blob/open.ts'
-import { listSegments } from '../../node/store/archive/segment-name.ts'
-import { Upkeep } from '../../node/store/archive-upkeep.ts'
-import { Archiver, archiveAll } from '../../node/store/archiver.ts'
-import { openStoreFolder } from '../../node/store/open-store.ts'
+import { listSegments } from '../../node/store/blocks/archive/segment-name.ts'
+import { openStoreDirectory } from '../../node/store/open-store.ts'
+import { Upkeep } from '../../node/store/transfer/archive-upkeep.ts'
+import { Archiver, archiveAll } from '../../node/store/transfer/archiver.ts'
 import { toHex, utf8 } from '../../src/bytes.ts'
 import { fillStore, makeChain } from '../store/fixture.ts'
 import { type Azurite, startAzurite } from '../support/azurite.ts'
@@ -20,7 +20,7 @@ import { setEnv } from '../support/set-env.ts'
 async function archiveIn(address: string): Promise<void> {
   const chain = await makeChain(6, 8)
   const dir = await mkdtemp(join(tmpdir(), 'qat-archive-'))
-  const store = await fillStore(await openStoreFolder(dir, { archive: address }), chain)
+  const store = await fillStore(await openStoreDirectory(dir, { archive: address }), chain)
   try {
     const { archive } = store
     const archiver = new Archiver(store, { node: 'ada', keepBytes: 0, segmentBytes: 100_000 })

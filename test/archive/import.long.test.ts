@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { createClient } from '../../node/client/transport.ts'
 import { NodeProcess } from '../../node/devnet/child.ts'
 import { LedgerStore } from '../../node/store/ledger-store.ts'
-import { openStoreFolder } from '../../node/store/open-store.ts'
+import { openStoreDirectory } from '../../node/store/open-store.ts'
 import { foundWithPast } from '../../scripts/bench/past.ts'
 import { benchEntry } from '../../scripts/bench/workload.ts'
 import { writeArchive } from '../../scripts/bench/write-archive.ts'
@@ -41,7 +41,7 @@ describe("a node that imports another team's bucket", function () {
       line: { update() {}, done() {} },
       pastEntry: (number, signer) => benchEntry(`past-${number}`, signer, { events: 1, dataBytes: 40_000 }),
     })
-    const kv = await openStoreFolder(join(past.nodes[0].dir, 'store'))
+    const kv = await openStoreDirectory(join(past.nodes[0].dir, 'store'))
     const store = await LedgerStore.open(kv, await readFile(path('ledger', 'genesis.block')))
     await writeArchive(store, BUCKET, 4 * 2 ** 20).finally(() => store.close())
 

@@ -4,7 +4,7 @@ import { randomBytes } from 'node:crypto'
 import { cp, rm, symlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { openBlobStore } from '../../node/blob/open.ts'
-import { listSegments, segmentPath } from '../../node/store/archive/segment-name.ts'
+import { listSegments, segmentPath } from '../../node/store/blocks/archive/segment-name.ts'
 import { changeSettings } from '../../scripts/support/settings.ts'
 import {
   envelopeJson,

@@ -12,14 +12,14 @@ import { answerFrom } from '../../node/ledger/sync/answer.ts'
 import { systemClock } from '../../node/platform/clock.ts'
 import { createLogger } from '../../node/platform/logger.ts'
 import { createMeters } from '../../node/platform/metrics.ts'
-import { claimArchive } from '../../node/store/archive/owner.ts'
-import { SegmentCache } from '../../node/store/archive/segment-cache.ts'
-import { chainOf, listSegments, segmentPath } from '../../node/store/archive/segment-name.ts'
-import { SegmentReader } from '../../node/store/archive/segment-reader.ts'
-import { Archiver, archiveAll } from '../../node/store/archiver.ts'
-import { checkFolder } from '../../node/store/check-folder.ts'
+import { claimArchive } from '../../node/store/blocks/archive/owner.ts'
+import { SegmentCache } from '../../node/store/blocks/archive/segment-cache.ts'
+import { chainOf, listSegments, segmentPath } from '../../node/store/blocks/archive/segment-name.ts'
+import { SegmentReader } from '../../node/store/blocks/archive/segment-reader.ts'
+import { checkDirectory } from '../../node/store/check/check-directory.ts'
 import { LedgerStore } from '../../node/store/ledger-store.ts'
-import { openStoreFolder } from '../../node/store/open-store.ts'
+import { openStoreDirectory } from '../../node/store/open-store.ts'
+import { Archiver, archiveAll } from '../../node/store/transfer/archiver.ts'
 import { toHex } from '../../src/bytes.ts'
 import { encodeSyncAnswer } from '../../src/light/sync.ts'
 import {
@@ -64,7 +64,7 @@ describe('a store with an archive', function () {
     return new BlobStore(driver)
   }
   const openKv = (bucket = 'bucket', folder = 'store') =>
-    openStoreFolder(join(dir, folder), { archive: join(dir, bucket), openBucket })
+    openStoreDirectory(join(dir, folder), { archive: join(dir, bucket), openBucket })
   const close = async () => {
     await keeper?.stop()
     keeper = undefined
@@ -131,10 +131,10 @@ describe('a store with an archive', function () {
     return (await Promise.all(contents)).some((bytes) => bytes.includes(sig.slice(0, 64)))
   }
   const fsck = (repair?) =>
-    checkFolder(
+    checkDirectory(
       {
         ...{
-          folder: join(dir, 'store'),
+          directory: join(dir, 'store'),
           genesis: chain.genesis,
           name: 'ada',
           suite: opensslSuite,

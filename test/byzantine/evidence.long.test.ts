@@ -6,8 +6,8 @@ import type { QueryPage } from '../../node/api/queries.ts'
 import type { CheckpointView, ClusterStatus, EntryView } from '../../node/api/results.ts'
 import { type RunningNode, startNode } from '../../node/app/start.ts'
 import { FILES } from '../../node/folder/layout.ts'
-import { META } from '../../node/store/keys.ts'
-import { openStoreFolder } from '../../node/store/open-store.ts'
+import { openStoreDirectory } from '../../node/store/open-store.ts'
+import { META } from '../../node/store/records/keys.ts'
 import { fromBase64, utf8 } from '../../src/bytes.ts'
 import type { InvariantError } from '../../src/errors.ts'
 import { EVIDENCE_EVENT_TYPE } from '../../src/ledger/evidence-event.ts'
@@ -204,7 +204,7 @@ describe('a node whose tree is not the one that the quorum certifies', function 
       const { size, root, origin } = await cluster.call<CheckpointView>('alpha', 'checkpoint.get')
       await Promise.all(cluster.names.map((name) => cluster.stop(name)))
       // As if its blocks had been applied and not certified yet.
-      const kv = await openStoreFolder(join(cluster.folder('alpha'), FILES.store))
+      const kv = await openStoreDirectory(join(cluster.folder('alpha'), FILES.store))
       await kv.write([{ key: META.certificate }], true)
       await kv.close()
       const stopped = Promise.withResolvers<unknown>()

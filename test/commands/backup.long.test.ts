@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises'
 import { startNode } from '../../node/app/start.ts'
-import { BACKUP_MAGIC } from '../../node/store/backup-file.ts'
+import { BACKUP_MAGIC } from '../../node/store/transfer/backup-file.ts'
 import { qat, scratch } from '../cli/run-qat.ts'
 import { until } from '../support/cluster.ts'
 import { freeDevnetPort } from '../support/free-ports.ts'

@@ -1,7 +1,7 @@
 /** The rules by which a validator signs checkpoints, each with a store and a finality made up for it. */
 import assert from 'node:assert/strict'
 import { Cosigner, type CosignerPorts } from '../../node/ledger/finality/cosigner.ts'
-import type { Checkpointed } from '../../node/store/records.ts'
+import type { Checkpointed } from '../../node/store/records/meta.ts'
 import { createGenesis } from '../../src/ledger/genesis.ts'
 import { cosignerName } from '../../src/ledger/membership.ts'
 import { claimedTime } from '../../src/notes/cosignature.ts'

@@ -6,7 +6,7 @@ import { EventBatches, type SeatedEvent } from '../../node/ledger/intake/event-b
 import { stampEvent } from '../../node/ledger/intake/gateway.ts'
 import { compareEvents, type EntryVerdict, type Rejection } from '../../node/ledger/intake/verdict.ts'
 import { systemClock } from '../../node/platform/clock.ts'
-import { ArchiveError } from '../../node/store/archive/archive-error.ts'
+import { ArchiveError } from '../../node/store/base/archive-error.ts'
 import type { Signer } from '../../src/crypto/suite.ts'
 import type { Entry } from '../../src/ledger/entry.ts'
 import { blankSigner, EVENT, LEDGER, submitterSigner, TIME } from '../ledger/fixture.ts'

@@ -6,9 +6,9 @@ import { join } from 'node:path'
 import { opensslSuite } from '../../node/crypto/openssl.ts'
 import { type Accusation, EvidenceCollector } from '../../node/ledger/evidence/evidence.ts'
 import { createLogger } from '../../node/platform/logger.ts'
+import { toRaftBlock } from '../../node/store/chain/raft-log.ts'
 import { LedgerStore } from '../../node/store/ledger-store.ts'
-import { openStoreFolder } from '../../node/store/open-store.ts'
-import { toRaftBlock } from '../../node/store/raft-log.ts'
+import { openStoreDirectory } from '../../node/store/open-store.ts'
 import type { Signer } from '../../src/crypto/suite.ts'
 import { type Acknowledgement, acknowledgementMessage } from '../../src/ledger/acknowledgement.ts'
 import type { Block, SealPlace } from '../../src/ledger/block.ts'
@@ -57,7 +57,7 @@ describe('the evidence collector', function () {
   let stores = 0
   beforeEach(async () => {
     const genesis = await createGenesis({ ...PARAMETERS, cosigners: 2 }, [ALICE, ADA, BOB, CI], [adminSigner])
-    store = await LedgerStore.open(await openStoreFolder(join(dir, String(stores++))), genesis.block.bytes)
+    store = await LedgerStore.open(await openStoreDirectory(join(dir, String(stores++))), genesis.block.bytes)
     told = []
     complaints.length = 0
     now = 0
@@ -297,7 +297,7 @@ describe('the evidence collector', function () {
         lines.push([{ origin: LEDGER, size, root: await store.tree.root(size) }, signer])
     }
     const late = await LedgerStore.open(
-      await openStoreFolder(join(dir, String(stores++))),
+      await openStoreDirectory(join(dir, String(stores++))),
       store.genesis.block.bytes,
     )
     const slow = await collector({ store: late })

@@ -13,9 +13,9 @@ import { Puller } from '../../node/ledger/sync/puller.ts'
 import { decodeRequest } from '../../node/ledger/wire/requests.ts'
 import { systemClock } from '../../node/platform/clock.ts'
 import { createLogger } from '../../node/platform/logger.ts'
+import { toRaftBlock } from '../../node/store/chain/raft-log.ts'
 import { LedgerStore } from '../../node/store/ledger-store.ts'
-import { openStoreFolder } from '../../node/store/open-store.ts'
-import { toRaftBlock } from '../../node/store/raft-log.ts'
+import { openStoreDirectory } from '../../node/store/open-store.ts'
 import { InvariantError } from '../../src/errors.ts'
 import { extend, genesisState } from '../../src/ledger/chain.ts'
 import { encodeSyncAnswer } from '../../src/light/sync.ts'
@@ -30,7 +30,7 @@ describe('a node that has applied another chain than the certified one', functio
   it('stops when it tries to catch up, and names the proposer that sealed both', async () => {
     const dir = await mkdtemp(join(tmpdir(), 'qat-fork-'))
     const genesis = await exampleGenesis()
-    const store = await LedgerStore.open(await openStoreFolder(dir), genesis.block.bytes)
+    const store = await LedgerStore.open(await openStoreDirectory(dir), genesis.block.bytes)
     const start = genesisState(genesis)
     const ours = await blockOn(start, [], {}, nodeSigner)
     await store.log.put({ blocks: [toRaftBlock(ours)] })

@@ -10,7 +10,7 @@ import {
 } from '../../node/ledger/wire/requests.ts'
 import { FRAME, type FrameKind } from '../../node/net/network.ts'
 import { createLogger } from '../../node/platform/logger.ts'
-import { MemberHistory } from '../../node/store/member-history.ts'
+import { MemberHistory } from '../../node/store/records/member-history.ts'
 import { fromUtf8 } from '../../src/bytes.ts'
 import { RefusedError } from '../../src/errors.ts'
 import { decodeSyncAnswer } from '../../src/light/sync.ts'

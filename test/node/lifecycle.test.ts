@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { Lifecycle } from '../../node/ledger/lifecycle.ts'
 import { createLogger } from '../../node/platform/logger.ts'
-import { StoreError } from '../../node/store/store-error.ts'
+import { StoreError } from '../../node/store/base/store-error.ts'
 import { InvariantError } from '../../src/errors.ts'
 
 describe('the lifecycle of a node', () => {

@@ -8,7 +8,7 @@ import { checkOtherFiles } from '../../node/folder/check-files.ts'
 import { keepReason } from '../../node/folder/evidence-folder.ts'
 import { recordFingerprints, refuseCorruptFiles } from '../../node/folder/fingerprints.ts'
 import { checkedRecord } from '../../node/platform/checked-slots.ts'
-import { Findings } from '../../node/store/finding.ts'
+import { Findings } from '../../node/store/check/finding.ts'
 
 const MODIFIED = 1_700_000_000.25
 

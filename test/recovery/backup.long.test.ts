@@ -7,7 +7,7 @@ import { NOTHING_PRUNED, readState, writeState } from '../../node/features/reten
 import { keysIn } from '../../node/folder/keys-folder.ts'
 import { createLogger } from '../../node/platform/logger.ts'
 import { LedgerStore } from '../../node/store/ledger-store.ts'
-import { openStoreFolder } from '../../node/store/open-store.ts'
+import { openStoreDirectory } from '../../node/store/open-store.ts'
 import { keyId } from '../../src/crypto/keys.ts'
 import { decodeMember, type NodeMember } from '../../src/ledger/member.ts'
 import { qat, scratch } from '../cli/run-qat.ts'
@@ -102,7 +102,7 @@ describe('qat node backup, restore and fsck', function () {
     const check = await qat(['fsck', dir, '--json'])
     assert.deepEqual([check.code, check.json()[0]!.recovering, check.json()[0]!.findings], [0, true, []])
     const genesis = new Uint8Array(await readFile(join(dir, 'genesis.block')))
-    const restored = await LedgerStore.open(await openStoreFolder(store(dir)), genesis)
+    const restored = await LedgerStore.open(await openStoreDirectory(store(dir)), genesis)
     assert.deepEqual(await restored.promises.recovering(), { keys, why: 'restored' })
     assert.deepEqual(await restored.log.hardState(), {
       term: restored.tip.term,

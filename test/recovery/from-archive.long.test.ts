@@ -6,9 +6,9 @@ import { openBlobStore } from '../../node/blob/open.ts'
 import { createClient } from '../../node/client/transport.ts'
 import { openSigner } from '../../node/crypto/open-key.ts'
 import { NodeProcess } from '../../node/devnet/child.ts'
-import { chainOf, listSegments, segmentPath } from '../../node/store/archive/segment-name.ts'
+import { chainOf, listSegments, segmentPath } from '../../node/store/blocks/archive/segment-name.ts'
 import { LedgerStore } from '../../node/store/ledger-store.ts'
-import { openStoreFolder } from '../../node/store/open-store.ts'
+import { openStoreDirectory } from '../../node/store/open-store.ts'
 import { foundWithPast } from '../../scripts/bench/past.ts'
 import { benchEntry } from '../../scripts/bench/workload.ts'
 import { writeArchive } from '../../scripts/bench/write-archive.ts'
@@ -50,7 +50,7 @@ describe('a node that starts from an archive', function () {
   async function ledger(name: string, entries: number, pastEntry?) {
     const layout = { dir: path(name), nodes: 4, port: await freeDevnetPort(4) }
     const past = await foundWithPast({ layout, present: 3, entries, blockEntries: 10, line, pastEntry })
-    const kv = await openStoreFolder(join(past.nodes[0].dir, 'store'))
+    const kv = await openStoreDirectory(join(past.nodes[0].dir, 'store'))
     const store = await LedgerStore.open(kv, await readFile(path(name, 'genesis.block')))
     const archive = path(`${name}-archive`)
     // A ledger that has really run has certificates within its past.

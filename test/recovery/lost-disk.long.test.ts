@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { cp, readdir, readFile, rename, rm, truncate } from 'node:fs/promises'
 import { join } from 'node:path'
 import { LedgerStore } from '../../node/store/ledger-store.ts'
-import { openStoreFolder } from '../../node/store/open-store.ts'
+import { openStoreDirectory } from '../../node/store/open-store.ts'
 import { keyId } from '../../src/crypto/keys.ts'
 import { memberFromJson, type NodeMember } from '../../src/ledger/member.ts'
 import { type Ended, qat } from '../cli/run-qat.ts'
@@ -224,7 +224,7 @@ describe('a node that forgot', function () {
     assert.equal(status().role, 'recovering')
     await cluster.stop('alpha')
     const genesis = new Uint8Array(await readFile(folder('genesis.block')))
-    const store = await LedgerStore.open(await openStoreFolder(folder('store')), genesis)
+    const store = await LedgerStore.open(await openStoreDirectory(folder('store')), genesis)
     const mark = await store.promises.recovering()
     await store.close()
     for (const id of [...first, ...second]) assert.ok(mark?.keys.includes(id))

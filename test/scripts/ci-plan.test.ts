@@ -116,7 +116,7 @@ describe('a landing run', function () {
 
   it('has the suites that use a changed source, worker, page or package', () => {
     const cases = {
-      'node/store/keys.ts': ['recovery', 'upgrade', 'compatibility', 'corruption', 'sim', 'chaos'],
+      'node/store/records/keys.ts': ['recovery', 'upgrade', 'compatibility', 'corruption', 'sim', 'chaos'],
       'node/sinks/mirrors/mirror-thread.ts': ['mirrors'],
       'node/web/dashboard/app.tsx': ['browser'],
       'src/crypto/assembly/ml-dsa.ts': ['verifiers'],

@@ -4,8 +4,9 @@
  * killed process loses only what it had not handed over. After a failed write nothing can be written until the
  * store is opened again, and the batch that failed may be found on it or not.
  */
-import type { Kv, KvRange, KvWrite } from '../../node/store/kv.ts'
-import { StoreError } from '../../node/store/store-error.ts'
+
+import { StoreError } from '../../node/store/base/store-error.ts'
+import type { Kv, KvRange, KvWrite } from '../../node/store/records/kv.ts'
 import type { Random } from '../consensus/sim/random.ts'
 import type { Life } from './life.ts'
 

@@ -1,6 +1,6 @@
 /** What can go wrong, one kind at a time, and how often it did. */
 
-import { META } from '../../node/store/keys.ts'
+import { META } from '../../node/store/records/keys.ts'
 import type { Random } from '../consensus/sim/random.ts'
 import type { Client } from './clients.ts'
 import type { SimNetwork } from './network.ts'

@@ -2,9 +2,9 @@
  * The promises of the ledger: what is applied is committed, durable and never changes; every root is the twin's;
  * there is one certificate a size and a quorum's disks stand behind it; nobody cosigns two histories.
  */
-import { decodeFacts } from '../../node/store/block-facts.ts'
-import { blockKey, certificateKey, factsKey, META } from '../../node/store/keys.ts'
-import type { KvWrite } from '../../node/store/kv.ts'
+import { decodeFacts } from '../../node/store/records/block-facts.ts'
+import { blockKey, certificateKey, factsKey, META } from '../../node/store/records/keys.ts'
+import type { KvWrite } from '../../node/store/records/kv.ts'
 import { equalBytes, fromU64, fromUtf8, toHex } from '../../src/bytes.ts'
 import type { SignatureSuite } from '../../src/crypto/suite.ts'
 import { errorMessage } from '../../src/errors.ts'

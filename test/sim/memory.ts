@@ -4,8 +4,8 @@
  */
 
 import type { Network } from '../../node/net/network.ts'
-import { META } from '../../node/store/keys.ts'
-import type { KvWrite } from '../../node/store/kv.ts'
+import { META } from '../../node/store/records/keys.ts'
+import type { KvWrite } from '../../node/store/records/kv.ts'
 import { equalBytes, fromU64 } from '../../src/bytes.ts'
 import { cosignerName } from '../../src/ledger/membership.ts'
 import { decodeSyncAnswer } from '../../src/light/sync.ts'

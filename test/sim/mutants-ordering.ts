@@ -77,9 +77,9 @@ export const ORDERING: readonly Mutant[] = [
   },
   {
     why: 'does not put the lock on the disk',
-    file: 'node/store/raft-log.ts',
-    find: 'if (certified) batch.push(records.certifiedWrite(certified))',
-    replace: 'if (certified?.block.height === 0) batch.push(records.certifiedWrite(certified))',
+    file: 'node/store/chain/raft-log.ts',
+    find: 'if (certified) batch.push(meta.certifiedWrite(certified))',
+    replace: 'if (certified?.block.height === 0) batch.push(meta.certifiedWrite(certified))',
     flags: HONEST,
   },
   {

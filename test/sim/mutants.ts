@@ -54,13 +54,13 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     why: 'skips the fsync of term and vote',
-    file: 'node/store/raft-log.ts',
+    file: 'node/store/chain/raft-log.ts',
     find: 'if (batch.length > 0) await this.#kv.write(batch, true)',
     replace: 'if (batch.length > 0) await this.#kv.write(batch, blocks.length > 0)',
   },
   {
     why: 'skips the fsync of blocks',
-    file: 'node/store/raft-log.ts',
+    file: 'node/store/chain/raft-log.ts',
     find: 'if (batch.length > 0) await this.#kv.write(batch, true)',
     replace: 'if (batch.length > 0) await this.#kv.write(batch, blocks.length === 0)',
   },
@@ -72,8 +72,8 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     why: 'leaves the promise to cosign out of the write that applies the block',
-    file: 'node/store/applied-chain.ts',
-    find: 'if (promises) batch.push(records.cosignedWrite(tip))',
+    file: 'node/store/chain/applied-chain.ts',
+    find: 'if (promises) batch.push(meta.cosignedWrite(tip))',
     replace: 'if (promises) batch.push()',
   },
   {
@@ -235,7 +235,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     why: 'serves what the disk returns, right or wrong',
-    file: 'node/store/checked-kv.ts',
+    file: 'node/store/records/checked-kv.ts',
     find: 'if (checksum(key, value) !== expected) throw badValue(key)',
     replace: 'if (checksum(key, value) !== expected) return value',
     suite: 'test/store/checked-kv.test.ts',
@@ -243,8 +243,8 @@ export const MUTANTS: readonly Mutant[] = [
   {
     why: 'takes part again with an empty disk, as if it had never promised anything',
     file: 'node/store/ledger-store.ts',
-    find: "...(fresh ? [] : [records.recoveringWrite({ keys: [], why: 'lost' })]),",
-    replace: "...(fresh || !fresh ? [] : [records.recoveringWrite({ keys: [], why: 'lost' })]),",
+    find: "...(fresh ? [] : [meta.recoveringWrite({ keys: [], why: 'lost' })]),",
+    replace: "...(fresh || !fresh ? [] : [meta.recoveringWrite({ keys: [], why: 'lost' })]),",
   },
   {
     why: 'takes part again under the keys with which it may have signed what its store has forgotten',
@@ -267,7 +267,7 @@ export const MUTANTS: readonly Mutant[] = [
   },
   {
     why: 'certifies the checkpoint of a change under the policy after it',
-    file: 'node/store/member-history.ts',
+    file: 'node/store/records/member-history.ts',
     find: 'findLast(({ above }) => above < size)',
     replace: 'findLast(({ above }) => above <= size)',
     flags: ['--admins', '1'],

@@ -1,8 +1,8 @@
 /** The store notices if the disk returns other data than was written. */
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
-import { checkedKv } from '../../node/store/checked-kv.ts'
-import type { Kv } from '../../node/store/kv.ts'
+import { checkedKv } from '../../node/store/records/checked-kv.ts'
+import type { Kv } from '../../node/store/records/kv.ts'
 import { toHex, utf8 } from '../../src/bytes.ts'
 import { refused } from '../ledger/fixture.ts'
 import { memoryKv } from '../support/memory-kv.ts'

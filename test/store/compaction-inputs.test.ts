@@ -1,6 +1,6 @@
 /** Which tables are verified before LevelDB may compact them. */
 import assert from 'node:assert/strict'
-import { compactionInputs } from '../../node/store/leveldb/compaction-inputs.ts'
+import { compactionInputs } from '../../node/store/records/leveldb/compaction-inputs.ts'
 
 const MIB = 2 ** 20
 const keyAt = (share: number) => share.toFixed(6)

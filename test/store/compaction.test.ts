@@ -4,7 +4,7 @@ import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { ClassicLevel } from 'classic-level'
-import { openLevel } from '../../node/store/level.ts'
+import { openLevel } from '../../node/store/records/level.ts'
 import { utf8 } from '../../src/bytes.ts'
 
 describe('a compaction', () => {

@@ -5,11 +5,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { opensslSuite } from '../../node/crypto/openssl.ts'
 import { answerFrom } from '../../node/ledger/sync/answer.ts'
-import { checkFolder, type FolderReport } from '../../node/store/check-folder.ts'
-import type { Kv } from '../../node/store/kv.ts'
+import { toRaftBlock } from '../../node/store/chain/raft-log.ts'
+import { checkDirectory, type DirectoryReport } from '../../node/store/check/check-directory.ts'
 import { LedgerStore } from '../../node/store/ledger-store.ts'
-import { openStoreFolder } from '../../node/store/open-store.ts'
-import { toRaftBlock } from '../../node/store/raft-log.ts'
+import { openStoreDirectory } from '../../node/store/open-store.ts'
+import type { Kv } from '../../node/store/records/kv.ts'
 import { toHex, utf8 } from '../../src/bytes.ts'
 import { refused } from '../ledger/fixture.ts'
 import { memoryKv } from '../support/memory-kv.ts'
@@ -30,11 +30,11 @@ describe('a store on disk, damaged by hand', function () {
     dir = await mkdtemp(join(tmpdir(), 'qat-damage-'))
     sound = join(dir, 'sound')
     chain = await makeChain(BLOCKS, 4)
-    let kv = await openStoreFolder(sound)
+    let kv = await openStoreDirectory(sound)
     await fillStore(kv, { ...chain, blocks: chain.blocks.slice(0, BLOCKS / 2) })
     await kv.close()
     // Opening writes the log out as a table: from here on there are both.
-    kv = await openStoreFolder(sound)
+    kv = await openStoreDirectory(sound)
     const store = await LedgerStore.open(kv, chain.genesis.block.bytes)
     for (const block of chain.blocks.slice(BLOCKS / 2)) {
       await store.log.put({ blocks: [toRaftBlock(block.block)] })
@@ -77,26 +77,26 @@ describe('a store on disk, damaged by hand', function () {
     return (await readdir(folder)).filter((name) => pattern.test(name)).map((name) => join(folder, name))
   }
 
-  function check(folder: string, repair = false): Promise<FolderReport> {
+  function check(folder: string, repair = false): Promise<DirectoryReport> {
     const { genesis } = chain
-    const task = { folder, genesis, name: 'ada', suite: opensslSuite, onProgress: () => {} }
+    const task = { directory: folder, genesis, name: 'ada', suite: opensslSuite, onProgress: () => {} }
     const fetch = async (from: number) => answerFrom(peer, await peer.certificates.newest(), from)
-    return checkFolder(task, repair ? { fetch, keys: ['ada'] } : undefined)
+    return checkDirectory(task, repair ? { fetch, keys: ['ada'] } : undefined)
   }
 
   /** The node refuses the store, a check names what is wrong, twice, and a repair makes it whole. */
   async function mustBeMended(folder: string, expected: RegExp): Promise<void> {
-    await assert.rejects(openStoreFolder(folder), refused('store-damaged'))
+    await assert.rejects(openStoreDirectory(folder), refused('store-damaged'))
     for (const time of ['first', 'second']) {
       const { findings } = await check(folder)
       const texts = findings.kept.map(({ where, what }) => `${where} ${what}`).join('\n')
       assert.ok(findings.damage, `the ${time} check finds it`)
       assert.match(texts, expected)
-      await assert.rejects(openStoreFolder(folder), refused('store-damaged'), 'a check mends nothing')
+      await assert.rejects(openStoreDirectory(folder), refused('store-damaged'), 'a check mends nothing')
     }
     const { repair } = await check(folder, true)
     assert.ok(repair?.recovering)
-    const kv = await openStoreFolder(folder)
+    const kv = await openStoreDirectory(folder)
     assert.deepEqual(differences(await contentOf(kv)), [])
     await kv.close()
     const { findings } = await check(folder)
@@ -107,12 +107,12 @@ describe('a store on disk, damaged by hand', function () {
     const folder = await copy()
     const { findings, store } = await check(folder)
     assert.deepEqual([findings.kept, store?.height], [[], BLOCKS])
-    await (await openStoreFolder(folder)).close()
+    await (await openStoreDirectory(folder)).close()
   })
 
   it('is not checked while a node has it open', async () => {
     const folder = await copy()
-    const kv = await openStoreFolder(folder)
+    const kv = await openStoreDirectory(folder)
     await assert.rejects(check(folder), refused('store-locked'))
     await kv.close()
   })
@@ -199,13 +199,13 @@ describe('a store on disk, damaged by hand', function () {
       if (findings.damage) found++
       else {
         // Unused bytes: then the content is what it was.
-        const kv = await openStoreFolder(folder)
+        const kv = await openStoreDirectory(folder)
         assert.deepEqual(differences(await contentOf(kv)), [])
         await kv.close()
         continue
       }
       await check(folder, true)
-      const kv = await openStoreFolder(folder)
+      const kv = await openStoreDirectory(folder)
       assert.deepEqual(differences(await contentOf(kv)), [], `byte ${at}`)
       await kv.close()
     }

@@ -3,9 +3,11 @@ import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { opensslSuite } from '../../node/crypto/openssl.ts'
 import { answerFrom } from '../../node/ledger/sync/answer.ts'
-import { checkedKv, sealValue } from '../../node/store/checked-kv.ts'
-import { Findings } from '../../node/store/finding.ts'
-import { checkStore } from '../../node/store/fsck.ts'
+import { Findings } from '../../node/store/check/finding.ts'
+import { checkStore } from '../../node/store/check/fsck.ts'
+import { repairStore } from '../../node/store/check/repair.ts'
+import { LedgerStore } from '../../node/store/ledger-store.ts'
+import { checkedKv, sealValue } from '../../node/store/records/checked-kv.ts'
 import {
   blockKey,
   certificateKey,
@@ -17,10 +19,8 @@ import {
   outboxKey,
   tileKey,
   valueKey,
-} from '../../node/store/keys.ts'
-import { LedgerStore } from '../../node/store/ledger-store.ts'
-import { ownerWrite } from '../../node/store/records.ts'
-import { repairStore } from '../../node/store/repair.ts'
+} from '../../node/store/records/keys.ts'
+import { ownerWrite } from '../../node/store/records/meta.ts'
 import { equalBytes, fromHex, toHex, u64, utf8 } from '../../src/bytes.ts'
 import { canonicalJson } from '../../src/json.ts'
 import { eventName } from '../../src/ledger/entry.ts'

@@ -7,18 +7,18 @@ import { basename, join } from 'node:path'
 import { opensslSuite } from '../../node/crypto/openssl.ts'
 import { Lifecycle } from '../../node/ledger/lifecycle.ts'
 import { createLogger } from '../../node/platform/logger.ts'
-import { BlockFiles } from '../../node/store/block-files.ts'
-import { checkFolder } from '../../node/store/check-folder.ts'
-import { FiledKv } from '../../node/store/filed-kv.ts'
+import { BlockFiles } from '../../node/store/blocks/block-files.ts'
+import { FiledKv } from '../../node/store/blocks/filed-kv.ts'
+import { checkDirectory } from '../../node/store/check/check-directory.ts'
 import { IndexFile } from '../../node/store/index/index-file.ts'
 import { hashOfKey } from '../../node/store/index/index-view.ts'
+import { openIndexedKv } from '../../node/store/index/indexed-kv.ts'
 import { merge, pack, unpack } from '../../node/store/index/pages.ts'
-import { openIndexedKv } from '../../node/store/indexed-kv.ts'
-import { AMENDMENTS, blockKey, LOOKUPS } from '../../node/store/keys.ts'
-import type { Kv } from '../../node/store/kv.ts'
 import { LedgerStore } from '../../node/store/ledger-store.ts'
-import { openLevel } from '../../node/store/level.ts'
-import { openStoreFolder } from '../../node/store/open-store.ts'
+import { openStoreDirectory } from '../../node/store/open-store.ts'
+import { AMENDMENTS, blockKey, LOOKUPS } from '../../node/store/records/keys.ts'
+import type { Kv } from '../../node/store/records/kv.ts'
+import { openLevel } from '../../node/store/records/level.ts'
 import { equalBytes, toHex, u64 } from '../../src/bytes.ts'
 import { sha256 } from '../../src/crypto/hash.ts'
 import { refused } from '../ledger/fixture.ts'
@@ -45,13 +45,13 @@ describe('the index files', function () {
   let raw: Kv
   let store: LedgerStore
   const open = async () => {
-    raw = await openStoreFolder(folder, { indexBufferBytes: 1 })
+    raw = await openStoreDirectory(folder, { indexBufferBytes: 1 })
     store = await LedgerStore.open(raw, chain.genesis)
   }
   before(async () => {
     chain = await makeChain(8, 8)
     root = await mkdtemp(join(tmpdir(), 'qat-index-'))
-    const kv = await openStoreFolder(join(root, 'intact'), { indexBufferBytes: 1 })
+    const kv = await openStoreDirectory(join(root, 'intact'), { indexBufferBytes: 1 })
     await (await fillStore(kv, chain)).indexes.settle()
     await kv.close()
   })
@@ -73,8 +73,14 @@ describe('the index files', function () {
     writeFileSync(path, bytes.with(at, bytes.at(at) ^ 1))
   }
   const findings = async () => {
-    const task = { folder, genesis: chain.genesis, name: 'ada', suite: opensslSuite, onProgress() {} }
-    return (await checkFolder(task)).findings.kept.map(({ kind, where }) => `${kind} ${where}`)
+    const task = {
+      directory: folder,
+      genesis: chain.genesis,
+      name: 'ada',
+      suite: opensslSuite,
+      onProgress() {},
+    }
+    return (await checkDirectory(task)).findings.kept.map(({ kind, where }) => `${kind} ${where}`)
   }
   async function answersLikeTwin() {
     for (const { entries } of chain.blocks) {
@@ -205,7 +211,7 @@ describe('the index files', function () {
   })
 
   it('are not taken from another chain', async () => {
-    const other = await openStoreFolder(join(folder, 'other'))
+    const other = await openStoreDirectory(join(folder, 'other'))
     await (await fillStore(other, await makeChain(8, 1))).close()
     rmSync(join(folder, 'index'), { recursive: true })
     cpSync(join(folder, 'other', 'index'), join(folder, 'index'), { recursive: true })

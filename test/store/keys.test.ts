@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { sha256 } from '@noble/hashes/sha2.js'
 import fc from 'fast-check'
-import { eventKey, indexKey } from '../../node/store/keys.ts'
+import { eventKey, indexKey } from '../../node/store/records/keys.ts'
 import { concat, u64, utf8 } from '../../src/bytes.ts'
 
 describe('keys of the large indexes', () => {

@@ -6,14 +6,14 @@ import { basename, join } from 'node:path'
 import { setImmediate } from 'node:timers/promises'
 import { opensslSuite } from '../../node/crypto/openssl.ts'
 import { answerFrom } from '../../node/ledger/sync/answer.ts'
-import { checkFolder } from '../../node/store/check-folder.ts'
-import { checkedKv } from '../../node/store/checked-kv.ts'
-import { blockKey, META, STORE_VERSION } from '../../node/store/keys.ts'
-import type { Kv } from '../../node/store/kv.ts'
+import { toRaftBlock } from '../../node/store/chain/raft-log.ts'
+import { checkDirectory } from '../../node/store/check/check-directory.ts'
 import { LedgerStore } from '../../node/store/ledger-store.ts'
-import { openLevel } from '../../node/store/level.ts'
-import { openStoreFolder } from '../../node/store/open-store.ts'
-import { toRaftBlock } from '../../node/store/raft-log.ts'
+import { openStoreDirectory } from '../../node/store/open-store.ts'
+import { checkedKv } from '../../node/store/records/checked-kv.ts'
+import { blockKey, META, STORE_VERSION } from '../../node/store/records/keys.ts'
+import type { Kv } from '../../node/store/records/kv.ts'
+import { openLevel } from '../../node/store/records/level.ts'
 import { toHex, utf8 } from '../../src/bytes.ts'
 import type { Entry } from '../../src/ledger/entry.ts'
 import { refused } from '../ledger/fixture.ts'
@@ -26,7 +26,7 @@ const damaged = refused('store-damaged')
 const NO_VOTE = { hardState: undefined, certified: undefined }
 
 async function leafAt({ chain }: LedgerStore, index: number) {
-  const [leaf, hole] = [await chain.leaf(index), await chain.hole(index)]
+  const [leaf, hole] = [await chain.leaf(index), await chain.tombstone(index)]
   return [leaf && toHex(leaf), hole && [hole.hash, ...hole.names].map(toHex), hole?.decision]
 }
 
@@ -40,7 +40,7 @@ describe('a store with large blocks', function () {
     dir = await mkdtemp(join(tmpdir(), 'qat-large-'))
     chain = await makeChain(BLOCKS, 16)
     peer = await fillStore(memoryKv(), chain)
-    await (await fillStore(await openStoreFolder(join(dir, 'sound')), chain)).close()
+    await (await fillStore(await openStoreDirectory(join(dir, 'sound')), chain)).close()
   })
   beforeEach(async () => {
     folder = join(await mkdtemp(join(dir, 'copy-')), 'store')
@@ -49,7 +49,7 @@ describe('a store with large blocks', function () {
   after(() => rm(dir, { recursive: true }))
 
   async function inStore(work: (store: LedgerStore, raw: Kv) => Promise<unknown>): Promise<void> {
-    const raw = await openStoreFolder(folder, { create: false })
+    const raw = await openStoreDirectory(folder, { create: false })
     try {
       await work(await LedgerStore.open(raw, chain.genesis), raw)
     } finally {
@@ -57,9 +57,15 @@ describe('a store with large blocks', function () {
     }
   }
   function check(repair = false) {
-    const task = { folder, genesis: chain.genesis, name: 'ada', suite: opensslSuite, onProgress: () => {} }
+    const task = {
+      directory: folder,
+      genesis: chain.genesis,
+      name: 'ada',
+      suite: opensslSuite,
+      onProgress: () => {},
+    }
     const fetch = async (from: number) => answerFrom(peer, await peer.certificates.newest(), from)
-    return checkFolder(task, repair ? { fetch, keys: ['ada'] } : undefined)
+    return checkDirectory(task, repair ? { fetch, keys: ['ada'] } : undefined)
   }
   const fileOf = async (height: number) =>
     (await blockFilesOf(folder)).find((path) => basename(path).startsWith(`${height}-`))!
@@ -165,7 +171,7 @@ describe('a store with large blocks', function () {
   it('is not taken for a new store when only the files of blocks are left', async () => {
     for (const name of await readdir(folder))
       if (name !== 'blocks') await rm(join(folder, name), { recursive: true })
-    await rejects(openStoreFolder(folder), damaged)
+    await rejects(openStoreDirectory(folder), damaged)
     equal((await blockFilesOf(folder)).length, BLOCKS)
   })
 
@@ -209,7 +215,7 @@ describe('a store with large blocks', function () {
   it('says that the disk is full when a file does not fit, and goes on when there is room', async function () {
     const disk = smallDisk('2m')
     if (disk === undefined) return this.skip()
-    const store = await fillStore(await openStoreFolder(join(disk, 'store')), chain, 0)
+    const store = await fillStore(await openStoreDirectory(join(disk, 'store')), chain, 0)
     try {
       const blocks = [toRaftBlock(chain.blocks[0]!.block)]
       await writeFile(join(disk, 'ballast'), new Uint8Array(3_000_000)).catch(() => {})

@@ -1,8 +1,8 @@
 /** A block's records can be read before the node has applied it: until then, nothing may refer to its entries. */
 import assert from 'node:assert/strict'
-import type { AppliedChain } from '../../node/store/applied-chain.ts'
-import type { Kv } from '../../node/store/kv.ts'
-import { LeafIndex } from '../../node/store/leaf-index.ts'
+import type { AppliedChain } from '../../node/store/chain/applied-chain.ts'
+import { LeafIndex } from '../../node/store/chain/leaf-index.ts'
+import type { Kv } from '../../node/store/records/kv.ts'
 import { u64 } from '../../src/bytes.ts'
 import { entryOf } from '../ledger/fixture.ts'
 

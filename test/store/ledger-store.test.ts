@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict'
 import { refOf } from '../../consensus/log.ts'
-import { sealValue } from '../../node/store/checked-kv.ts'
-import { blockKey, factsKey, firstIndexKey, leafKey, META, tileKey } from '../../node/store/keys.ts'
 import { LedgerStore } from '../../node/store/ledger-store.ts'
+import { sealValue } from '../../node/store/records/checked-kv.ts'
+import { blockKey, factsKey, firstIndexKey, leafKey, META, tileKey } from '../../node/store/records/keys.ts'
 import { concat, toHex, u64 } from '../../src/bytes.ts'
 import { canonicalJson } from '../../src/json.ts'
 import { refused } from '../ledger/fixture.ts'

@@ -4,9 +4,9 @@ import { mkdtemp, readdir, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { ClassicLevel } from 'classic-level'
-import { openLevel } from '../../node/store/level.ts'
-import { checksum } from '../../node/store/leveldb/checksum.ts'
-import { readManifest } from '../../node/store/leveldb/manifest.ts'
+import { openLevel } from '../../node/store/records/level.ts'
+import { checksum } from '../../node/store/records/leveldb/checksum.ts'
+import { readManifest } from '../../node/store/records/leveldb/manifest.ts'
 import { Random } from '../consensus/sim/random.ts'
 
 const bytes = (text) => new Uint8Array(Buffer.from(text, 'latin1'))

@@ -14,17 +14,17 @@ import { openNodeStore } from '../../node/app/open-archive.ts'
 import { opensslSuite } from '../../node/crypto/openssl.ts'
 import { LedgerReader } from '../../node/ledger/reading/reader.ts'
 import { createLogger } from '../../node/platform/logger.ts'
-import { checkFolder } from '../../node/store/check-folder.ts'
-import { checkedKv } from '../../node/store/checked-kv.ts'
-import { blockKey, LOOKUPS, META } from '../../node/store/keys.ts'
+import { corruption } from '../../node/store/base/store-error.ts'
+import { toRaftBlock } from '../../node/store/chain/raft-log.ts'
+import { checkDirectory } from '../../node/store/check/check-directory.ts'
 import { LedgerStore } from '../../node/store/ledger-store.ts'
-import { openLevel } from '../../node/store/level.ts'
-import { Table } from '../../node/store/leveldb/table.ts'
-import { migrateStore } from '../../node/store/migrate.ts'
-import { openStoreFolder } from '../../node/store/open-store.ts'
-import { toRaftBlock } from '../../node/store/raft-log.ts'
-import { layoutOf } from '../../node/store/records.ts'
-import { damaged } from '../../node/store/store-error.ts'
+import { openStoreDirectory } from '../../node/store/open-store.ts'
+import { checkedKv } from '../../node/store/records/checked-kv.ts'
+import { blockKey, LOOKUPS, META } from '../../node/store/records/keys.ts'
+import { openLevel } from '../../node/store/records/level.ts'
+import { Table } from '../../node/store/records/leveldb/table.ts'
+import { layoutOf } from '../../node/store/records/meta.ts'
+import { migrateStore } from '../../node/store/transfer/migrate.ts'
 import { equalBytes, fromHex } from '../../src/bytes.ts'
 import { decodeEntry, signEntry } from '../../src/ledger/entry.ts'
 import { createGenesis, type Genesis } from '../../src/ledger/genesis.ts'
@@ -52,8 +52,8 @@ describe('a store of an earlier release', function () {
 
   const check = async (version: string, given?: Genesis) => {
     const genesis = given ?? (await exampleGenesis())
-    const task = { folder: join(dir, version), genesis, name: 'ada', suite: opensslSuite }
-    return checkFolder({ ...task, onProgress: () => {} })
+    const task = { directory: join(dir, version), genesis, name: 'ada', suite: opensslSuite }
+    return checkDirectory({ ...task, onProgress: () => {} })
   }
 
   for (const version of ['4', '5']) {
@@ -75,7 +75,7 @@ describe('a store of an earlier release', function () {
 
   for (const version of ['1', '2']) {
     it(`is refused with layout ${version}, by the node and by fsck`, async () => {
-      const kv = await openStoreFolder(join(dir, version), { create: false })
+      const kv = await openStoreDirectory(join(dir, version), { create: false })
       try {
         await assert.rejects(LedgerStore.open(kv, await exampleGenesis()), (error: Error) => {
           assert.match(error.message, new RegExp(`layout version ${version}; this program reads 4 to 6`))
@@ -91,7 +91,7 @@ describe('a store of an earlier release', function () {
   it('is read with layout 4, and fsck finds nothing wrong', async () => {
     const { findings, store: report } = await check('4')
     assert.deepEqual([findings.kept, report?.height, report?.entries], [[], 2, 3])
-    const kv = await openStoreFolder(join(dir, '4'), { create: false })
+    const kv = await openStoreDirectory(join(dir, '4'), { create: false })
     try {
       const store = await LedgerStore.open(kv, await exampleGenesis())
       assert.deepEqual(await store.log.hardState(), VOTED)
@@ -126,10 +126,10 @@ describe('a store of an earlier release', function () {
     const { block } = chain.blocks[0]!
     const [old, fresh] = [join(dir, 'goes on'), join(dir, 'new')]
     await cp(join(dir, '4'), old, { recursive: true })
-    const store = await LedgerStore.open(await openStoreFolder(old), chain.genesis)
+    const store = await LedgerStore.open(await openStoreDirectory(old), chain.genesis)
     await store.log.put({ blocks: [{ ...toRaftBlock(block), height: 4 }] })
     await store.close()
-    await (await fillStore(await openStoreFolder(fresh), chain)).close()
+    await (await fillStore(await openStoreDirectory(fresh), chain)).close()
     /** What the release before finds: it reads LevelDB alone, and refuses any layout but 4. */
     const found = async (folder: string, height: number) => {
       const kv = checkedKv(await openLevel(folder))
@@ -151,7 +151,7 @@ describe('a store of an earlier release', function () {
       return verify.call(this)
     }
     try {
-      const kv = await openStoreFolder(folder)
+      const kv = await openStoreDirectory(folder)
       const atOpening = [...verified]
       await kv.close()
       assert.ok(atOpening.length > 0)
@@ -164,7 +164,7 @@ describe('a store of an earlier release', function () {
   it('is read with layout 5, and fsck finds nothing wrong', async () => {
     const { findings, store: report } = await check('5')
     assert.deepEqual([findings.kept, report?.height, report?.entries], [[], 1, 13])
-    const kv = await openStoreFolder(join(dir, '5'), { create: false })
+    const kv = await openStoreDirectory(join(dir, '5'), { create: false })
     try {
       const store = await LedgerStore.open(kv, await exampleGenesis())
       const last = store.tip.size - 2
@@ -190,13 +190,13 @@ describe('a store of an earlier release', function () {
         from: Uint8Array.of(65 + i),
         to: Uint8Array.of(66 + i),
       }))
-      const before = await read(openStoreFolder(folder), ranges)
+      const before = await read(openStoreDirectory(folder), ranges)
       const old = await read(openLevel(folder), LOOKUPS)
       await assert.rejects(
         migrateStore(folder, () => assert.fail('interrupted')),
         /interrupted/,
       )
-      assert.deepEqual(await read(openStoreFolder(folder), ranges), before)
+      assert.deepEqual(await read(openStoreDirectory(folder), ranges), before)
       assert.deepEqual([await migrateStore(folder), await migrateStore(folder)], [true, false])
       assert.deepEqual(await read(openLevel(folder), LOOKUPS), [])
       // As after a crash that follows the change of the version record.
@@ -207,7 +207,7 @@ describe('a store of an earlier release', function () {
       )
       assert.equal(layoutOf(await checkedKv(level).get(META.version)), 6)
       await level.close()
-      assert.deepEqual(await read(openStoreFolder(folder), ranges), before)
+      assert.deepEqual(await read(openStoreDirectory(folder), ranges), before)
       assert.deepEqual((await check(name)).findings.kept, [])
       assert.equal(await migrateStore(folder), true)
     })
@@ -230,7 +230,7 @@ describe('a store of an earlier release', function () {
     )
     assert.match(findings.kept[0]!.what, /the node adds it when it starts/)
     assert.equal(findings.forgetful, false, 'a repair would ask for new keys')
-    const kv = await openStoreFolder(join(dir, old), { create: false })
+    const kv = await openStoreDirectory(join(dir, old), { create: false })
     try {
       const store = await LedgerStore.open(kv, genesis)
       const last = store.tip.size - 2
@@ -244,7 +244,7 @@ describe('a store of an earlier release', function () {
       // Each start reads the oldest statement, whose block may be lost.
       const { leaf } = store.chain
       store.chain.leaf = (index) =>
-        index < last ? Promise.reject(damaged('A block is missing.')) : leaf.call(store.chain, index)
+        index < last ? Promise.reject(corruption('A block is missing.')) : leaf.call(store.chain, index)
       assert.equal(await store.leaves.addStatements(), 0)
       store.chain.leaf = leaf
       assert.deepEqual([await store.values.addMissing(), await store.values.addMissing()], [2, 0])

@@ -4,7 +4,7 @@ import { mkdir, mkdtemp, readdir, rm, stat, utimes, writeFile } from 'node:fs/pr
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { archiveSetting } from '../../node/folder/archive-setting.ts'
-import { openBucket } from '../../node/store/archive/open-bucket.ts'
+import { openBucket } from '../../node/store/blocks/archive/open-bucket.ts'
 
 describe('the bucket of an archive', () => {
   const BYTES = Uint8Array.of(1)

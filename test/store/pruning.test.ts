@@ -7,12 +7,12 @@ import { opensslSuite } from '../../node/crypto/openssl.ts'
 import { compareEvents } from '../../node/ledger/intake/verdict.ts'
 import { LedgerReader } from '../../node/ledger/reading/reader.ts'
 import { answerFrom } from '../../node/ledger/sync/answer.ts'
-import { readBackup, writeBackup } from '../../node/store/backup.ts'
-import { BackupReader, BackupWriter } from '../../node/store/backup-file.ts'
-import { Findings } from '../../node/store/finding.ts'
-import { checkStore } from '../../node/store/fsck.ts'
+import { Findings } from '../../node/store/check/finding.ts'
+import { checkStore } from '../../node/store/check/fsck.ts'
 import { LedgerStore } from '../../node/store/ledger-store.ts'
-import { openStoreFolder } from '../../node/store/open-store.ts'
+import { openStoreDirectory } from '../../node/store/open-store.ts'
+import { readBackup, writeBackup } from '../../node/store/transfer/backup.ts'
+import { BackupReader, BackupWriter } from '../../node/store/transfer/backup-file.ts'
 import { decodeBlock } from '../../src/ledger/block.ts'
 import type { Entry } from '../../src/ledger/entry.ts'
 import { policyOf } from '../../src/ledger/membership.ts'
@@ -123,7 +123,7 @@ describe('a store whose old entries were pruned', function () {
       const sizes = await Promise.all(files.map(async (name) => (await stat(join(dir, name))).size))
       return sizes.reduce((sum, size) => sum + size, 0)
     }
-    const level = await openStoreFolder(dir)
+    const level = await openStoreDirectory(dir)
     try {
       const onDisk = await fillStore(level, chain)
       await onDisk.pruning.compact(1, BLOCKS)

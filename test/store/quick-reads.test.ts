@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { QuickReads } from '../../node/store/quick-reads.ts'
+import { QuickReads } from '../../node/store/base/quick-reads.ts'
 
 describe('reads on the calling thread', () => {
   function open() {

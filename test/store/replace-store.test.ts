@@ -4,11 +4,11 @@ import { execFileSync } from 'node:child_process'
 import { mkdir, mkdtemp, readdir, rm, symlink } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { toRaftBlock } from '../../node/store/chain/raft-log.ts'
 import { LedgerStore } from '../../node/store/ledger-store.ts'
-import { inspectFiles } from '../../node/store/level-files.ts'
-import { openStoreFolder } from '../../node/store/open-store.ts'
-import { toRaftBlock } from '../../node/store/raft-log.ts'
-import { replaceStore } from '../../node/store/replace-store.ts'
+import { openStoreDirectory } from '../../node/store/open-store.ts'
+import { inspectFiles } from '../../node/store/records/level-files.ts'
+import { replaceStore } from '../../node/store/transfer/replace-store.ts'
 import type { Block } from '../../src/ledger/block.ts'
 import type { Genesis } from '../../src/ledger/genesis.ts'
 import { smallDisk, unmount } from '../support/small-disk.ts'
@@ -36,7 +36,7 @@ describe('a store that takes the place of another', () => {
     })
   const whyOf = async (place: string) => {
     assert.deepEqual(await inspectFiles(place), [])
-    const kv = await openStoreFolder(place, { create: false })
+    const kv = await openStoreDirectory(place, { create: false })
     const store = await LedgerStore.open(kv, genesis.block.bytes)
     const mark = await store.promises.recovering()
     const [block] = await store.log.blocksFrom(1).finally(() => kv.close())

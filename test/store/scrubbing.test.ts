@@ -10,8 +10,9 @@ import { systemClock } from '../../node/platform/clock.ts'
 import { createLogger } from '../../node/platform/logger.ts'
 import { createMeters } from '../../node/platform/metrics.ts'
 import { Throttle } from '../../node/platform/throttle.ts'
-import { BlockFiles } from '../../node/store/block-files.ts'
-import { sealValue } from '../../node/store/checked-kv.ts'
+import { BlockFiles } from '../../node/store/blocks/block-files.ts'
+import { openStoreDirectory } from '../../node/store/open-store.ts'
+import { sealValue } from '../../node/store/records/checked-kv.ts'
 import {
   AMENDMENTS,
   blockKey,
@@ -20,9 +21,8 @@ import {
   indexKey,
   LOOKUPS,
   leafKey,
-} from '../../node/store/keys.ts'
-import { openLevel } from '../../node/store/level.ts'
-import { openStoreFolder } from '../../node/store/open-store.ts'
+} from '../../node/store/records/keys.ts'
+import { openLevel } from '../../node/store/records/level.ts'
 import { u64, utf8 } from '../../src/bytes.ts'
 import { decodeBlock } from '../../src/ledger/block.ts'
 import { encodeLeaves } from '../../src/ledger/hole.ts'
@@ -41,7 +41,7 @@ describe('the scrubber', function () {
   this.timeout(60_000)
   let chain: Chain & { decision: number }
   let dir: string
-  let raw: Awaited<ReturnType<typeof openStoreFolder>>
+  let raw: Awaited<ReturnType<typeof openStoreDirectory>>
   let store: Awaited<ReturnType<typeof fillStore>>
   let peer: typeof store
   let scrubber: Scrubber | undefined
@@ -52,7 +52,7 @@ describe('the scrubber', function () {
   })
   beforeEach(async () => {
     dir = await mkdtemp(join(tmpdir(), 'qat-scrub-'))
-    raw = await openStoreFolder(dir)
+    raw = await openStoreDirectory(dir)
     store = await fillStore(raw, chain)
     peer = await fillStore(memoryKv(), chain)
     fatal = undefined

@@ -1,6 +1,6 @@
 /** Proofs made from tiles, with what is kept of them in memory, are those of a tree made from scratch. */
 import assert from 'node:assert/strict'
-import { TreeStore } from '../../node/store/tree-store.ts'
+import { TreeStore } from '../../node/store/records/tree-store.ts'
 import { toHex, u64 } from '../../src/bytes.ts'
 import { leafHash } from '../../src/merkle/hash.ts'
 import { verifyInclusion } from '../../src/merkle/verify.ts'

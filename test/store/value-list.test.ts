@@ -1,7 +1,7 @@
 /** The list of sources and types: what a store finds in it, and how an old store gets it. */
 import assert from 'node:assert/strict'
+import { VALUES_READ_MAX } from '../../node/store/chain/value-list.ts'
 import { LedgerStore } from '../../node/store/ledger-store.ts'
-import { VALUES_READ_MAX } from '../../node/store/value-list.ts'
 import { toHex, utf8 } from '../../src/bytes.ts'
 import { extend, genesisState } from '../../src/ledger/chain.ts'
 import { blockOn, EVENT, entryOf, exampleGenesis } from '../ledger/fixture.ts'

@@ -1,5 +1,5 @@
 /** A Kv in memory whose bytes a test can look at and damage. */
-import type { Kv, KvRange } from '../../node/store/kv.ts'
+import type { Kv, KvRange } from '../../node/store/records/kv.ts'
 import { fromHex, toHex } from '../../src/bytes.ts'
 
 export interface MemoryKv extends Kv {

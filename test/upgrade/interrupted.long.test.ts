@@ -3,11 +3,11 @@ import assert from 'node:assert/strict'
 import { cp, readdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { upgradeFolder, upgradeIndexes } from '../../node/folder/upgrade.ts'
-import { checkedKv } from '../../node/store/checked-kv.ts'
-import { LOOKUPS, META } from '../../node/store/keys.ts'
-import type { KvWrite } from '../../node/store/kv.ts'
-import { openLevel } from '../../node/store/level.ts'
-import { openStoreFolder } from '../../node/store/open-store.ts'
+import { openStoreDirectory } from '../../node/store/open-store.ts'
+import { checkedKv } from '../../node/store/records/checked-kv.ts'
+import { LOOKUPS, META } from '../../node/store/records/keys.ts'
+import type { KvWrite } from '../../node/store/records/kv.ts'
+import { openLevel } from '../../node/store/records/level.ts'
 import { toHex, utf8 } from '../../src/bytes.ts'
 import { QAT, qat, scratch } from '../cli/run-qat.ts'
 import { earlierRelease } from '../support/releases.ts'
@@ -24,7 +24,7 @@ async function contentOf(dir: string) {
     await kv.close()
   }
   await read(await openLevel(join(dir, 'store'), { create: false }), [{ from: utf8('A'), to: utf8('[') }])
-  await read(await openStoreFolder(join(dir, 'store')), LOOKUPS)
+  await read(await openStoreDirectory(join(dir, 'store')), LOOKUPS)
   const files = new Map<string, string>()
   for (const found of await readdir(dir, { withFileTypes: true })) {
     if (found.isFile() && !found.name.startsWith('.'))

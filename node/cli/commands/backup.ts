@@ -19,9 +19,9 @@ import { isMounted } from '../../platform/durable-file.ts'
 import { reasonOf } from '../../platform/files.ts'
 import { OperationError } from '../../platform/operation-error.ts'
 import { factSheet } from '../../platform/text.ts'
-import { type BackupResult, writeBackup } from '../../store/backup.ts'
 import { LedgerStore } from '../../store/ledger-store.ts'
-import { openStoreFolder } from '../../store/open-store.ts'
+import { openStoreDirectory } from '../../store/open-store.ts'
+import { type BackupResult, writeBackup } from '../../store/transfer/api.ts'
 import { type GlobalOptions, rpcUnless, tokenOption } from '../options.ts'
 import { printJson, printText } from '../output.ts'
 import { createProgress } from '../progress.ts'
@@ -133,7 +133,7 @@ async function runningNode(node: Target): Promise<Source> {
 async function stoppedNode(dir: string): Promise<Source> {
   const { config, genesis } = await readNodeFolder(dir)
   const archive = archiveSetting(dir, config)?.address
-  const kv = await openStoreFolder(join(dir, FILES.store), { create: false, archive })
+  const kv = await openStoreDirectory(join(dir, FILES.store), { create: false, archive })
   try {
     const store = await LedgerStore.open(kv, genesis)
     const certificate = await store.certificates.newest()

@@ -15,9 +15,8 @@ import { upgradeBesideStore } from '../../folder/upgrade.ts'
 import { forgetCursors } from '../../kernel/cursors.ts'
 import { validatorsToAsk } from '../../ledger/membership/resumption.ts'
 import { counted, factSheet, printable } from '../../platform/text.ts'
-import { checkFolder, type FolderReport } from '../../store/check-folder.ts'
-import { type FindingKind, MEANINGS } from '../../store/finding.ts'
-import { inspectorThreads } from '../../store/inspector-threads.ts'
+import { checkDirectory, type DirectoryReport, type FindingKind, MEANINGS } from '../../store/check/api.ts'
+import { inspectorThreads } from '../../store/verify/api.ts'
 import { EXIT } from '../exit.ts'
 import { folderPassphrase } from '../folder-passphrase.ts'
 import { type GlobalOptions, tokenOption } from '../options.ts'
@@ -26,7 +25,7 @@ import { createProgress } from '../progress.ts'
 import { newKeysText, sameKeysText } from '../text/new-keys.ts'
 import { upgradeText } from '../text/upgrade.ts'
 
-type Repaired = NonNullable<FolderReport['repair']>
+type Repaired = NonNullable<DirectoryReport['repair']>
 
 interface Options extends GlobalOptions {
   readonly repair?: true
@@ -89,7 +88,7 @@ async function fsck(dir: string, { repair, rpc = [], token, json }: Options): Pr
   const inspector = inspectorThreads(genesis)
   try {
     const task = {
-      folder,
+      directory: folder,
       genesis,
       name: config.name,
       suite,
@@ -100,7 +99,7 @@ async function fsck(dir: string, { repair, rpc = [], token, json }: Options): Pr
     const upgraded = repair && (await upgradeBesideStore(dir))
     if (upgraded?.steps.length && !json) printText(`${upgradeText(dir, upgraded)}\n`)
     const startMs = performance.now()
-    const report = await checkFolder(
+    const report = await checkDirectory(
       task,
       repair ? { fetch, keys: await keysOf(dir, passphrase) } : undefined,
     )
@@ -144,7 +143,7 @@ async function prepare(
   return asked
 }
 
-function jsonOf(dir: string, { findings, store, repair }: FolderReport, asked: Asked): object {
+function jsonOf(dir: string, { findings, store, repair }: DirectoryReport, asked: Asked): object {
   const { badBlocks: _, members: _1, ...checked } = store
   const report = { ...checked, counts: findings.counts, findings: findings.kept }
   if (!repair) return report
@@ -155,7 +154,7 @@ function jsonOf(dir: string, { findings, store, repair }: FolderReport, asked: A
 
 function textOf(
   dir: string,
-  { findings, store, repair }: FolderReport,
+  { findings, store, repair }: DirectoryReport,
   seconds: number,
   asked: Asked,
 ): string {
@@ -193,7 +192,7 @@ function textOf(
 }
 
 /** The duration of a check. It is not shown for a repair, which verifies everything again. */
-function timeOf(store: FolderReport['store'], seconds: number | undefined): string | undefined {
+function timeOf(store: DirectoryReport['store'], seconds: number | undefined): string | undefined {
   if (seconds === undefined) return undefined
   return `${seconds.toFixed(1)} s, ${Math.round(store.entries / seconds)} entries/s`
 }

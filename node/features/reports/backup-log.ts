@@ -7,10 +7,9 @@ import type { ReadFile } from '../../../src/light/tile-source.ts'
 import { opensslSuite } from '../../crypto/openssl.ts'
 import { verifyQueue } from '../../crypto/verify-queue.ts'
 import { storeFiles } from '../../sinks/tiles/store-files.ts'
-import { readBackup } from '../../store/backup.ts'
-import { BackupReader } from '../../store/backup-file.ts'
 import { LedgerStore } from '../../store/ledger-store.ts'
-import { openStoreFolder } from '../../store/open-store.ts'
+import { openStoreDirectory } from '../../store/open-store.ts'
+import { BackupReader, readBackup } from '../../store/transfer/api.ts'
 
 /** Needs as much room in the folder for temporary files as the backup has. Throws FormatError, ProofError or RefusedError. */
 export async function openBackupLog(
@@ -27,7 +26,7 @@ export async function openBackupLog(
     closing.push(() => reader.close())
     // The reader goes through the file once, and the restore begins with genesis.
     const genesis = readGenesis(await genesisOf(path))
-    const kv = await openStoreFolder(join(folder, 'store'))
+    const kv = await openStoreDirectory(join(folder, 'store'))
     closing.push(() => kv.close())
     const store = await LedgerStore.open(kv, genesis, { fresh: true })
     await readBackup(reader, store, verifyQueue(opensslSuite).ordinary, onProgress)

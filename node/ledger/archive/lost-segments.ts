@@ -2,9 +2,8 @@
  * Restores segments that are missing or corrupt in the bucket: from a former address, or else from the local copies of their
  * blocks. Those that were freed are fetched from peers first.
  */
-import type { Archive } from '../../store/archive.ts'
-import type { Upkeep } from '../../store/archive-upkeep.ts'
-import type { Archiver } from '../../store/archiver.ts'
+import type { Archive } from '../../store/blocks/archive/api.ts'
+import type { Archiver, Upkeep } from '../../store/transfer/api.ts'
 import { type BlockRepairPorts, BlockRepairs } from '../scrub/block-repairs.ts'
 
 /** The local disk holds the blocks of this many segments until they are uploaded. */

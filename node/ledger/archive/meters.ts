@@ -1,7 +1,7 @@
 /** Metrics of the archive. */
 import type { ArchiveStatus } from '../../api/results.ts'
 import type { Meters } from '../../platform/metrics.ts'
-import type { Archive } from '../../store/archive.ts'
+import type { Archive } from '../../store/blocks/archive/api.ts'
 
 export function archiveMeters(
   { counter, gauge, onCollect }: Meters,

@@ -1,6 +1,6 @@
 /** The ledger's side of epochs: see kernel/epochs.ts. Ordering only hands over its blocks, and waits for none of this. */
 import type { EpochPort } from '../../kernel/epochs.ts'
-import type { AppliedBlock } from '../../store/derived.ts'
+import type { AppliedBlock } from '../../store/ledger-store.ts'
 import { FinalBlocks, type FinalBlocksPorts } from './final-blocks.ts'
 import { FinalLeaves, type FinalLeavesPorts } from './final-leaves.ts'
 import { LeafSignatures, type LeafSignaturesPorts } from './leaf-signatures.ts'

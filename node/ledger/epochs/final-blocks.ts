@@ -11,8 +11,7 @@ import { SUBMITTED } from '../../../src/ledger/payload-types.ts'
 import { BLOCK_ENTRIES_MAX } from '../../../src/limits.ts'
 import type { EpochBlocks } from '../../kernel/epochs.ts'
 import { type Clock, inTurns } from '../../platform/clock.ts'
-import type { AppliedBlock } from '../../store/derived.ts'
-import type { LedgerStore } from '../../store/ledger-store.ts'
+import type { AppliedBlock, LedgerStore } from '../../store/ledger-store.ts'
 
 /** Leaves and claims that are kept: enough for the time that closing an epoch takes under full load. */
 const RECENT_MAX = EPOCH_LIMITS.claims

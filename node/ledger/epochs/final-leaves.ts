@@ -11,9 +11,7 @@ import { queryAll } from '../../kernel/projection.ts'
 import type { Reader } from '../../kernel/service.ts'
 import { BoundedMap } from '../../platform/bounded-map.ts'
 import { SerialQueue } from '../../platform/serial-queue.ts'
-import type { BlockFacts } from '../../store/block-facts.ts'
-import type { LedgerStore } from '../../store/ledger-store.ts'
-import { damaged } from '../../store/store-error.ts'
+import { type BlockFacts, corruption, type LedgerStore } from '../../store/ledger-store.ts'
 import { firstLeafSince } from '../reading/query.ts'
 
 /** Those of a billion events, in about 8 MB. Their leaves may be in the archive. */
@@ -63,7 +61,7 @@ export class FinalLeaves implements EpochLeaves {
     if (index === undefined) return undefined
     const { epoch, id } = await this.#ports.store.chain.entry(index)
     if (epoch?.record.number !== number)
-      throw damaged('An epoch leaf is not where the store says.', { index })
+      throw corruption('An epoch leaf is not where the store says.', { index })
     const found = { record: epoch.record, index, id }
     this.#recorded.set(number, found)
     return found
@@ -100,7 +98,7 @@ export class FinalLeaves implements EpochLeaves {
     if (!newest || !test(newest.record)) return undefined
     const passes = async (number: number) => {
       const found = await this.recorded(number)
-      if (!found) throw damaged('The index record of an epoch leaf is missing.', { number })
+      if (!found) throw corruption('The index record of an epoch leaf is missing.', { number })
       return test(found.record)
     }
     return this.recorded(await firstWith(0, newest.record.number, passes))

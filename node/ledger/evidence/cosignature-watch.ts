@@ -8,7 +8,7 @@ import { sha256 } from '../../../src/crypto/hash.ts'
 import type { PublicKey } from '../../../src/crypto/suite.ts'
 import { type Cosigned, type TwoCosignatures, twoCosignatures } from '../../../src/ledger/evidence.ts'
 import type { Checkpoint } from '../../../src/notes/checkpoint.ts'
-import type { TreeStore } from '../../store/tree-store.ts'
+import type { TreeStore } from '../../store/ledger-store.ts'
 
 /** Limit for each key and kind, about 3 kB each. The smallest sizes are kept, because they can be decided first. */
 const OPEN_MAX = 8

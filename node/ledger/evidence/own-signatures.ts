@@ -19,7 +19,7 @@ import type { NodeMember } from '../../../src/ledger/member.ts'
 import { PAYLOAD_TYPES } from '../../../src/ledger/payload-types.ts'
 import { decodeVote, voteEnvelope } from '../../../src/ledger/vote.ts'
 import { ENTRY_BYTES_MAX, NOTE_BYTES_MAX } from '../../../src/limits.ts'
-import type { AppliedChain } from '../../store/applied-chain.ts'
+import type { AppliedChain } from '../../store/ledger-store.ts'
 import { encodeRequest } from '../wire/requests.ts'
 
 const REQUEST_TIMEOUT_MS = 2_000

@@ -12,7 +12,7 @@ import type { Seal } from '../../../src/ledger/seal.ts'
 import { BLOCK_ENTRIES_MAX } from '../../../src/limits.ts'
 import { leafHash } from '../../../src/merkle/hash.ts'
 import { BoundedMap } from '../../platform/bounded-map.ts'
-import type { AppliedChain } from '../../store/applied-chain.ts'
+import type { AppliedChain } from '../../store/ledger-store.ts'
 
 /** About 5 kB each. Each key has its own limit, so that a flood of seals pushes out only those of the same key. */
 const SEALS_PER_KEY_MAX = 128

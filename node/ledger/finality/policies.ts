@@ -6,7 +6,7 @@ import { ed25519LogKey } from '../../../src/notes/ed25519-line.ts'
 import type { NoteSignature } from '../../../src/notes/note.ts'
 import { HYBRID_GROUP, type Policy, type PolicyWitness, satisfied } from '../../../src/notes/policy.ts'
 import { COSIGNATURE_TYPE, type VerifierKey } from '../../../src/notes/vkey.ts'
-import type { MemberHistory } from '../../store/member-history.ts'
+import type { MemberHistory } from '../../store/ledger-store.ts'
 import { keyOfLine, type Round } from './rounds.ts'
 
 interface Known {

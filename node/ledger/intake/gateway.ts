@@ -19,7 +19,7 @@ import { PAYLOAD_TYPES } from '../../../src/ledger/payload-types.ts'
 import { JSON_DEPTH_MAX } from '../../../src/limits.ts'
 import { gatewayName } from '../../api/own-event.ts'
 import type { Principal } from '../../kernel/service.ts'
-import type { MemberHistory } from '../../store/member-history.ts'
+import type { MemberHistory } from '../../store/ledger-store.ts'
 import { reservedForNodes } from './epoch-requests.ts'
 
 /** An event may share an entry with others: then its data is within the event, and that within a list. */

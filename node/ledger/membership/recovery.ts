@@ -15,9 +15,7 @@ import type { NodeMember } from '../../../src/ledger/member.ts'
 import type { Membership } from '../../../src/ledger/membership.ts'
 import type { Logger } from '../../platform/logger.ts'
 import { SerialQueue } from '../../platform/serial-queue.ts'
-import type { LedgerStore } from '../../store/ledger-store.ts'
-import type { Recovering } from '../../store/records.ts'
-import { foreignStore } from '../../store/store-error.ts'
+import { foreignStore, type LedgerStore, type Recovering } from '../../store/ledger-store.ts'
 import { type OwnKeys, standingOf } from './standing.ts'
 
 /** Access to all keys of a node, not only those that it runs with. */

@@ -13,7 +13,7 @@ import type { Seal } from '../../../src/ledger/seal.ts'
 import { lateMsMax } from '../../../src/limits.ts'
 import type { Clock } from '../../platform/clock.ts'
 import type { Logger } from '../../platform/logger.ts'
-import type { AppliedBlock } from '../../store/derived.ts'
+import type { AppliedBlock } from '../../store/ledger-store.ts'
 import type { ValidatorClocks } from '../finality/validator-clocks.ts'
 import type { Unapplied } from './unapplied.ts'
 

@@ -13,9 +13,7 @@ import { type Membership, orderingQuorum } from '../../../src/ledger/membership.
 import { RULES, unknownRules } from '../../../src/ledger/rules.ts'
 import type { VerifyLanes } from '../../crypto/verify-queue.ts'
 import { type Clock, inTurns, nextTurn } from '../../platform/clock.ts'
-import type { AppliedBlock } from '../../store/derived.ts'
-import type { LedgerStore } from '../../store/ledger-store.ts'
-import { toRaftBlock } from '../../store/raft-log.ts'
+import { type AppliedBlock, type LedgerStore, toRaftBlock } from '../../store/ledger-store.ts'
 import type { EvidenceCollector } from '../evidence/evidence.ts'
 import type { Pool } from '../intake/pool.ts'
 

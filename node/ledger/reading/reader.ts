@@ -25,9 +25,7 @@ import {
 } from '../../api/queries.ts'
 import type { BlockView, BundleFiles, CheckpointView, EntryView } from '../../api/results.ts'
 import { type OnRead, ServiceError } from '../../kernel/service.ts'
-import type { BlockFacts } from '../../store/block-facts.ts'
-import type { LedgerStore } from '../../store/ledger-store.ts'
-import { VALUES_READ_MAX } from '../../store/value-list.ts'
+import { type BlockFacts, type LedgerStore, VALUES_READ_MAX } from '../../store/ledger-store.ts'
 import type { PublishedFinality } from '../finality/published.ts'
 import { type PageLimits, queryEntries } from './query.ts'
 import { blockView, entryView, leafJson, type PlacedEntry } from './views.ts'
@@ -272,7 +270,7 @@ async function readLeaf(store: LedgerStore, index: number): Promise<Uint8Array> 
 
 /** The error for an entry of which only the hash is left. */
 async function pruned({ chain }: LedgerStore, index: number): Promise<ServiceError> {
-  const hole = await chain.hole(index)
+  const hole = await chain.tombstone(index)
   invariant(hole, 'Only a pruned entry has an empty leaf.', { index })
   const { decision, hash } = hole
   const time = formatInstant(hole.prunedAt)

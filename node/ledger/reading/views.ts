@@ -5,7 +5,7 @@ import { decodeBlock } from '../../../src/ledger/block.ts'
 import { type Membership, signerName } from '../../../src/ledger/membership.ts'
 import { leafHash } from '../../../src/merkle/hash.ts'
 import type { BlockView, EntryView } from '../../api/results.ts'
-import type { BlockFacts } from '../../store/block-facts.ts'
+import type { BlockFacts } from '../../store/ledger-store.ts'
 
 export interface PlacedEntry {
   readonly leaf: Uint8Array

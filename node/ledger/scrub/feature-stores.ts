@@ -2,7 +2,7 @@
 import { errorCode, errorMessage } from '../../../src/errors.ts'
 import type { Logger } from '../../platform/logger.ts'
 import type { Paced } from '../../platform/paced.ts'
-import type { Kv } from '../../store/kv.ts'
+import type { Kv } from '../../store/records/api.ts'
 
 /** The open stores, by their directory. */
 export type FeatureStores = ReadonlyMap<string, Pick<Kv, 'verifyFiles'>>

@@ -15,8 +15,7 @@ import { decodeSyncAnswer, proveCommitted, type SyncAnswer } from '../../../src/
 import { verifyCertificate } from '../../../src/notes/certificate.ts'
 import { checkpointOf } from '../../../src/notes/checkpoint.ts'
 import type { Clock } from '../../platform/clock.ts'
-import type { LedgerStore } from '../../store/ledger-store.ts'
-import { appliedRetention } from '../../store/tombstone-check.ts'
+import { appliedRetention, type LedgerStore } from '../../store/ledger-store.ts'
 import type { BlockSource } from './source.ts'
 
 /** A source gets no further request after this time, since it may be slow on purpose. The next search continues the work. */

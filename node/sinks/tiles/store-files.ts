@@ -9,14 +9,14 @@ import { archiveSetting } from '../../folder/archive-setting.ts'
 import { FILES, readNodeFolder } from '../../folder/layout.ts'
 import { LedgerReader } from '../../ledger/reading/reader.ts'
 import { LedgerStore } from '../../store/ledger-store.ts'
-import { openStoreFolder } from '../../store/open-store.ts'
+import { openStoreDirectory } from '../../store/open-store.ts'
 import { type LogReader, logFilesOf } from './log-file.ts'
 
 /** @param dir the node's folder */
 export async function openStoreFiles(dir: string): Promise<{ read: ReadFile; close: () => Promise<void> }> {
   const { config, genesis } = await readNodeFolder(dir)
   const archive = archiveSetting(dir, config)?.address
-  const kv = await openStoreFolder(join(dir, FILES.store), { create: false, archive })
+  const kv = await openStoreDirectory(join(dir, FILES.store), { create: false, archive })
   try {
     return { read: await storeFiles(await LedgerStore.open(kv, genesis)), close: () => kv.close() }
   } catch (error) {

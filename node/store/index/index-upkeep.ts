@@ -1,10 +1,10 @@
 /** The background work on the files of the index, one job at a time: rebuilding, merging, and applying amendments. */
 
 import { inSlices } from '../../platform/paced.ts'
-import { CorruptFile } from '../leveldb/corrupt-file.ts'
+import { CorruptFile } from '../base/corrupt-file.ts'
 import { type FileBuilder, filesToMerge } from './file-builder.ts'
+import { closeAll, filesAmong } from './index-directory.ts'
 import { IndexFile } from './index-file.ts'
-import { closeAll, filesAmong } from './index-folder.ts'
 import { hashOfKey, type IndexView } from './index-view.ts'
 import { Gap, type Heights, type Part, UNWRITTEN_BUFFERS_MAX } from './part.ts'
 import type { Amended, Change } from './ports.ts'

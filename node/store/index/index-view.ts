@@ -1,6 +1,6 @@
 /** Finds the present version of index records. Reads throw CorruptFile if a part that may have the record is unreadable. */
-import type { Binary, Span } from '../leveldb/coding.ts'
-import { type Page, pageOf, type RecordReader } from '../leveldb/layers.ts'
+import type { Binary, Span } from '../base/coding.ts'
+import { type Page, pageOf, type RecordReader } from '../records/leveldb/layers.ts'
 import { hashOf, type KeyHash } from './filter.ts'
 import type { Part } from './part.ts'
 import type { Amended } from './ports.ts'

@@ -2,7 +2,7 @@
  * Pages of index records, and their merge. A record is: length of the key u8, length of the value u16, key, value. The
  * records of a page are sorted by key. An empty value is a tombstone, since every real value ends with a checksum.
  */
-import type { Binary, Row } from '../leveldb/coding.ts'
+import type { Binary, Row } from '../base/coding.ts'
 
 export const HEADER_BYTES = 3
 /** A page ends with the first record that reaches this size. */

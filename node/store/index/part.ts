@@ -1,7 +1,7 @@
 /** The index consists of parts, each with the records of a range of blocks: a file, records in memory, or a gap. */
-import type { Binary, Row, Span } from '../leveldb/coding.ts'
-import { CorruptFile } from '../leveldb/corrupt-file.ts'
-import { RecentWrites } from '../leveldb/recent-writes.ts'
+import type { Binary, Row, Span } from '../base/coding.ts'
+import { CorruptFile } from '../base/corrupt-file.ts'
+import { RecentWrites } from '../base/recent-writes.ts'
 import type { KeyHash } from './filter.ts'
 
 /** The heights of the first and the last block. */

@@ -1,7 +1,7 @@
 /** What the index needs of its store. */
 import type { Paced } from '../../platform/paced.ts'
-import type { Row } from '../leveldb/coding.ts'
-import type { RecentWrites } from '../leveldb/recent-writes.ts'
+import type { Row } from '../base/coding.ts'
+import type { RecentWrites } from '../base/recent-writes.ts'
 import type { MemoryPart } from './part.ts'
 
 export interface BlockSource {

@@ -1,6 +1,6 @@
 /** Fetches the committed blocks that a hostile member has missed, as honest nodes do. */
 import { encodeRequest } from '../../../node/ledger/wire/requests.ts'
-import { toRaftBlock } from '../../../node/store/raft-log.ts'
+import { toRaftBlock } from '../../../node/store/chain/raft-log.ts'
 import { decodeBlock } from '../../../src/ledger/block.ts'
 import { decodeSyncAnswer, encodeCovering } from '../../../src/light/sync.ts'
 import type { Follower } from './follower.ts'

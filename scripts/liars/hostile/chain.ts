@@ -2,7 +2,7 @@
  * The chain of a hostile member: the state after each known block, the applied blocks, and the means to forge new ones.
  */
 import type { BlockRef, Block as RaftBlock } from '../../../consensus/types.ts'
-import { toRaftBlock } from '../../../node/store/raft-log.ts'
+import { toRaftBlock } from '../../../node/store/chain/raft-log.ts'
 import { keyId } from '../../../src/crypto/keys.ts'
 import type { Signer } from '../../../src/crypto/suite.ts'
 import { decodeBlock, sealBlock } from '../../../src/ledger/block.ts'

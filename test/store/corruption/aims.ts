@@ -1,6 +1,6 @@
 /** The bytes of a node's files at which a change is most likely to go unnoticed, or to abort a reader. */
-import { Fields } from '../../../node/store/leveldb/coding.ts'
-import { visitEntries } from '../../../node/store/leveldb/table-block.ts'
+import { Fields } from '../../../node/store/base/coding.ts'
+import { visitEntries } from '../../../node/store/records/leveldb/table-block.ts'
 
 const span = (start: number, end: number) => Array.from({ length: end - start }, (_, i) => start + i)
 

@@ -5,11 +5,11 @@ import { join } from 'node:path'
 import { NOTHING_PRUNED, readState, writeState } from '../../../node/features/retention/state-file.ts'
 import { KeyStore } from '../../../node/features/vault/key-store.ts'
 import { openKeyFile } from '../../../node/platform/key-file.ts'
-import { checkedKv } from '../../../node/store/checked-kv.ts'
+import { toRaftBlock } from '../../../node/store/chain/raft-log.ts'
 import { LedgerStore } from '../../../node/store/ledger-store.ts'
-import { openLevel } from '../../../node/store/level.ts'
-import { openStoreFolder } from '../../../node/store/open-store.ts'
-import { toRaftBlock } from '../../../node/store/raft-log.ts'
+import { openStoreDirectory } from '../../../node/store/open-store.ts'
+import { checkedKv } from '../../../node/store/records/checked-kv.ts'
+import { openLevel } from '../../../node/store/records/level.ts'
 import { toHex, u64, utf8 } from '../../../src/bytes.ts'
 import { errorCode } from '../../../src/errors.ts'
 import { memoryKv } from '../../support/memory-kv.ts'
@@ -58,7 +58,7 @@ export async function makeSample(root: string) {
 
   async function open(dir: string) {
     const refusable = (opening) => opening.catch((error) => void refusal(error))
-    const raw = await refusable(openStoreFolder(join(dir, 'store'), { onRepaired() {} }))
+    const raw = await refusable(openStoreDirectory(join(dir, 'store'), { onRepaired() {} }))
     const store = raw && (await refusable(LedgerStore.open(raw, chain.genesis, { fresh: true })))
     const inbox = await refusable(openLevel(join(dir, INBOX)).then(checkedKv))
     const compact = () => Promise.all([raw, inbox].map((kv) => refusable(kv.compact(ALL_KEYS))))

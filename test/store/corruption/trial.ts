@@ -6,7 +6,7 @@ import { basename, join } from 'node:path'
 import { opensslSuite } from '../../../node/crypto/openssl.ts'
 import { checkOtherFiles } from '../../../node/folder/check-files.ts'
 import { answerFrom } from '../../../node/ledger/sync/answer.ts'
-import { checkFolder } from '../../../node/store/check-folder.ts'
+import { checkDirectory } from '../../../node/store/check/check-directory.ts'
 import { Random } from '../../consensus/sim/random.ts'
 import { aimsIn } from './aims.ts'
 import { REFUSED } from './sample.ts'
@@ -64,7 +64,7 @@ export async function runTrial(sample, seed: number) {
     await withNode(rightOrRefused, copy)
     const isRepaired = change.file.startsWith('store') && !isGone && random.chance(REPAIRED_SHARE)
     if (isRepaired) {
-      const { findings, repair } = await checkFolder(taskOf(sample, dir), {
+      const { findings, repair } = await checkDirectory(taskOf(sample, dir), {
         fetch: async (from) => answerFrom(sample.peer, await sample.peer.certificates.newest(), from),
         keys: ['ada'],
       })
@@ -113,11 +113,11 @@ async function changeByte(dir: string, random: Random) {
 }
 
 function taskOf({ genesis }, dir: string) {
-  return { folder: join(dir, 'store'), genesis, name: 'ada', suite: opensslSuite, onProgress: () => {} }
+  return { directory: join(dir, 'store'), genesis, name: 'ada', suite: opensslSuite, onProgress: () => {} }
 }
 
 async function fsck(sample, dir: string) {
-  const { findings, store } = await checkFolder(taskOf(sample, dir))
+  const { findings, store } = await checkDirectory(taskOf(sample, dir))
   await checkOtherFiles({ dir, name: 'ada', members: store.members, findings })
   return findings
 }

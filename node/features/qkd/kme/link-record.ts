@@ -3,7 +3,7 @@
  * write is durable when it resolves. Writes are not ordered here: the caller awaits one before the next.
  */
 import { fromUtf8, utf8 } from '../../../../src/bytes.ts'
-import type { Kv, KvWrite } from '../../../store/kv.ts'
+import type { Kv, KvWrite } from '../../../store/records/api.ts'
 
 export class LinkRecord {
   readonly #kv: Kv

@@ -6,7 +6,7 @@ import { errorMessage } from '../../../../src/errors.ts'
 import type { Holdings } from '../../../../src/qkd/agreement.ts'
 import type { KeySlots } from '../../../platform/key-file.ts'
 import type { Logger } from '../../../platform/logger.ts'
-import type { Kv } from '../../../store/kv.ts'
+import type { Kv } from '../../../store/records/api.ts'
 import { LinkRecord } from './link-record.ts'
 import { KeyPool, PoolError } from './pool.ts'
 

@@ -5,9 +5,7 @@ import { join } from 'node:path'
 import { fromUtf8, toHex, utf8 } from '../../../../src/bytes.ts'
 import { sha256 } from '../../../../src/crypto/hash.ts'
 import { errorMessage } from '../../../../src/errors.ts'
-import { checkedKv } from '../../../store/checked-kv.ts'
-import type { Kv } from '../../../store/kv.ts'
-import { openLevel } from '../../../store/level.ts'
+import { checkedKv, type Kv, openLevel } from '../../../store/records/api.ts'
 import { WITNESS_FILES, WitnessError } from './config.ts'
 
 export interface WitnessState {

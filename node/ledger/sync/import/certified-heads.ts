@@ -10,11 +10,9 @@ import { verifyCertificate } from '../../../../src/notes/certificate.ts'
 import { parseNote, printNote } from '../../../../src/notes/note.ts'
 import type { Policy } from '../../../../src/notes/policy.ts'
 import type { BlobStore } from '../../../blob/blob-store.ts'
-import { leafHashesAt } from '../../../store/archive/segment.ts'
-import type { SegmentName } from '../../../store/archive/segment-name.ts'
-import { SegmentReader } from '../../../store/archive/segment-reader.ts'
+import { leafHashesAt, type SegmentName, SegmentReader } from '../../../store/blocks/archive/api.ts'
 import type { LedgerStore } from '../../../store/ledger-store.ts'
-import type { Certified } from '../../../store/sync-walk.ts'
+import type { Certified } from '../../../store/verify/api.ts'
 
 /**
  * The certificates above the tip of the store. Each is verified under the store's newest membership when it is requested, so

@@ -1,8 +1,6 @@
 /** Finds the segments from which a node can start. */
 import { OperationError } from '../../../platform/operation-error.ts'
-import { openBucket } from '../../../store/archive/open-bucket.ts'
-import { chainOf, listSegments } from '../../../store/archive/segment-name.ts'
-import { SegmentReader } from '../../../store/archive/segment-reader.ts'
+import { chainOf, listSegments, openBucket, SegmentReader } from '../../../store/blocks/archive/api.ts'
 import type { LedgerStore } from '../../../store/ledger-store.ts'
 import type { OpenArchive } from './archive-import.ts'
 

@@ -4,7 +4,7 @@ import { invariant } from '../../../../src/errors.ts'
 import { openBlobStore } from '../../../blob/open.ts'
 import { useNativeCode } from '../../../crypto/native.ts'
 import type { Answer, Question } from '../../../platform/thread-pool.ts'
-import type { SegmentName } from '../../../store/archive/segment-name.ts'
+import type { SegmentName } from '../../../store/blocks/archive/api.ts'
 import { type Skimmed, skimSegment } from './skim.ts'
 
 invariant(parentPort, 'This module is the inside of a thread.')

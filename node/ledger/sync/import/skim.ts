@@ -9,11 +9,14 @@ import { decodeEntry, type Entry, eventName } from '../../../../src/ledger/entry
 import type { Claim } from '../../../../src/ledger/event.ts'
 import { PAYLOAD_TYPES } from '../../../../src/ledger/payload-types.ts'
 import type { BlobStore } from '../../../blob/blob-store.ts'
-import { leafHashesAt, type SegmentBlock } from '../../../store/archive/segment.ts'
-import { type SegmentName, segmentPath } from '../../../store/archive/segment-name.ts'
-import { SegmentReader } from '../../../store/archive/segment-reader.ts'
-import { type PackedRecords, packWrites } from '../../../store/block-inspector.ts'
-import { leafWrites } from '../../../store/derived.ts'
+import {
+  leafHashesAt,
+  type SegmentBlock,
+  type SegmentName,
+  SegmentReader,
+  segmentPath,
+} from '../../../store/blocks/archive/api.ts'
+import { leafWrites, type PackedRecords, packWrites } from '../../../store/verify/api.ts'
 
 export interface SkimmedBlock {
   readonly height: number

@@ -4,7 +4,7 @@ import { extname } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { errorMessage } from '../../../../src/errors.ts'
 import { ThreadPool } from '../../../platform/thread-pool.ts'
-import type { SegmentName } from '../../../store/archive/segment-name.ts'
+import type { SegmentName } from '../../../store/blocks/archive/api.ts'
 import type { Skimmed } from './skim.ts'
 
 /** Has the extension of this file: TypeScript in the repository, JavaScript in a package. */

@@ -5,9 +5,8 @@ import { errorMessage, isSendersFault } from '../../../../src/errors.ts'
 import { checkBlock } from '../../../../src/ledger/chain.ts'
 import { uniqueHashes, verifyAll } from '../../../../src/ledger/entry.ts'
 import type { Paced } from '../../../platform/paced.ts'
-import type { LedgerStore } from '../../../store/ledger-store.ts'
-import { decodePaced, entriesPaced } from '../../../store/paced-reads.ts'
-import { damaged } from '../../../store/store-error.ts'
+import { corruption, type LedgerStore } from '../../../store/ledger-store.ts'
+import { decodePaced, entriesPaced } from '../../../store/verify/api.ts'
 
 /** Returns why the block at `height` is invalid, or undefined. Rejects if it cannot be read at present. */
 export async function verifyImported(
@@ -19,7 +18,7 @@ export async function verifyImported(
   const [before, bytes] = [await store.chain.facts(height - 1), await store.chain.blockBytes(height)]
   // Leaves that do not match their seal are local corruption, and say nothing about the ledger.
   const block = bytes && (await decodePaced(bytes, paced))
-  if (!before || !block) throw damaged('An applied block is corrupt.', { height })
+  if (!before || !block) throw corruption('An applied block is corrupt.', { height })
   const state = { ...store.state, ...before, membership: store.members.at(before.size + 1) }
   const { firstIndex } = block.seal
   try {

@@ -1,0 +1,102 @@
+/** `fsck` as a library: checks a store directory, first its files and then its records, and rebuilds it on request. */
+import type { SignatureSuite } from '../../../src/crypto/suite.ts'
+import type { Genesis } from '../../../src/ledger/genesis.ts'
+import type { SyncAnswer } from '../../../src/light/sync.ts'
+import { StoreError } from '../base/store-error.ts'
+import type { StoreKv } from '../index/indexed-kv.ts'
+import type { LedgerStore } from '../ledger-store.ts'
+import { openStoreDirectory } from '../open-store.ts'
+import { hasStore } from '../records/level-files.ts'
+import { corruptParity, PARITY_DIRECTORY } from '../records/leveldb/parity.ts'
+import type { ArchiveSetting } from '../transfer/archiver.ts'
+import type { OnProgress } from '../transfer/backup.ts'
+import { replaceStore } from '../transfer/replace-store.ts'
+import type { Inspector } from '../verify/block-inspector.ts'
+import { Findings } from './finding.ts'
+import { checkStore, type StoreReport } from './fsck.ts'
+import { type RepairReport, repairStore } from './repair.ts'
+
+export interface DirectoryTask {
+  /** The directory of the store. */
+  readonly directory: string
+  readonly genesis: Genesis
+  /** Name of the node that owns the store. */
+  readonly name: string
+  readonly suite: SignatureSuite
+  readonly archive?: ArchiveSetting | undefined
+  /** Checks the blocks; by default this thread does. */
+  readonly inspector?: Inspector | undefined
+  readonly onProgress: (phase: 'checking' | 'rebuilding', done: number, total: number) => void
+}
+
+export interface RepairOptions {
+  readonly fetch: (from: number) => Promise<SyncAnswer | undefined>
+  /** Ids of the node's keys, which must not sign any more if the store has forgotten what they signed. */
+  readonly keys: readonly string[]
+}
+
+export interface DirectoryReport {
+  readonly findings: Findings
+  readonly store: StoreReport
+  /** Set if the store was rebuilt. */
+  readonly repair?: RepairReport & { readonly kept: string | undefined }
+}
+
+/**
+ * Throws StoreError if there is no store, a node is using it, or it is of another ledger or layout. Throws it, too, if
+ * a repair cannot be completed; the store is unchanged then.
+ */
+export async function checkDirectory(task: DirectoryTask, repair?: RepairOptions): Promise<DirectoryReport> {
+  const { directory } = task
+  const findings = new Findings()
+  if (!(await hasStore(directory))) {
+    const message = `There is no store in ${directory}. A node that starts without one fetches everything from its peers.`
+    throw new StoreError('store-missing', message)
+  }
+  const raw = await openStoreDirectory(directory, {
+    create: false,
+    archive: task.archive?.address,
+    onProblems(problems) {
+      for (const { kind, file, what } of problems) findings.add(kind, file, what)
+    },
+  })
+  try {
+    for (const name of await corruptParity(directory))
+      findings.add('parity', `${PARITY_DIRECTORY}/${name}`, 'is corrupt')
+    return await checkAndRepair(task, raw, findings, repair)
+  } finally {
+    await raw.close()
+  }
+}
+
+async function checkAndRepair(
+  task: DirectoryTask,
+  raw: StoreKv,
+  findings: Findings,
+  repair: RepairOptions | undefined,
+): Promise<DirectoryReport> {
+  const { directory, genesis, suite, onProgress } = task
+  const progress =
+    (phase: 'checking' | 'rebuilding'): OnProgress =>
+    (done, total) =>
+      onProgress(phase, done, total)
+  const store = await checkStore({ ...task, raw, findings, onProgress: progress('checking') })
+  const hopeless = findings.count('fork') + findings.count('genesis') > 0
+  if (!repair || hopeless || !(findings.damage || findings.forgetful)) return { findings, store }
+  const build = async (fresh: LedgerStore) => {
+    const report = await repairStore({
+      ...{ raw, store: fresh, genesis, suite },
+      badBlocks: store.badBlocks,
+      forgetful: findings.forgetful,
+      fetch: repair.fetch,
+      keys: repair.keys,
+      onProgress: progress('rebuilding'),
+    })
+    // LevelDB knows its directory by name. If it merged tables after the exchange, it would delete files of the new store.
+    await raw.close()
+    return report
+  }
+  const archive = task.archive && { ...task.archive, end: raw.archive?.state.next ?? 0 }
+  const { result, kept } = await replaceStore(directory, genesis, build, archive)
+  return { findings, store, repair: { ...result, kept } }
+}

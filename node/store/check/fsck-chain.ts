@@ -1,0 +1,175 @@
+/**
+ * Verifies the blocks of a store that may be corrupt, from genesis to the end of the log. Where facts and tiles agree
+ * on a lost block, the check skips it, so that one bad block does not hide the next.
+ */
+import { equalBytes, fromU64, toHex } from '../../../src/bytes.ts'
+import type { SignatureSuite } from '../../../src/crypto/suite.ts'
+import { decodeBlock } from '../../../src/ledger/block.ts'
+import { decodeChange } from '../../../src/ledger/change.ts'
+import type { Genesis } from '../../../src/ledger/genesis.ts'
+import { HASH_BYTES } from '../../../src/limits.ts'
+import { TILE_WIDTH } from '../../../src/merkle/tiles.ts'
+import { type BlockFacts, decodeFacts } from '../records/block-facts.ts'
+import { checkedKv } from '../records/checked-kv.ts'
+import { blockKey, CHANGES, factsKey, tileKey } from '../records/keys.ts'
+import type { Kv } from '../records/kv.ts'
+import { sift, siftValue } from '../records/sift.ts'
+import { BlockInspector, type Inspector, inspectedGenesis } from '../verify/block-inspector.ts'
+import { ChainWalk } from '../verify/chain-walk.ts'
+import { ReadAhead } from '../verify/read-ahead.ts'
+import type { Findings } from './finding.ts'
+import { DerivedCheck } from './fsck-derived.ts'
+
+export interface ChainReport {
+  readonly walk: ChainWalk
+  /** The last applied height that the check has reached, and the size of the tree there. */
+  readonly height: number
+  readonly size: number
+  /** Whether the check has reached the end of the applied chain. */
+  readonly complete: boolean
+  /** Heights of applied blocks that are lost or wrong. */
+  readonly badBlocks: ReadonlySet<number>
+  /** Entries whose signatures were verified. */
+  readonly entries: number
+  /** Entries whose content was pruned. Only their hashes were verified. */
+  readonly pruned: number
+  /** Number of verified signatures, of entries and seals. */
+  readonly signatures: number
+  /** Roots of the tree at the sizes of the task. */
+  readonly roots: ReadonlyMap<number, Uint8Array>
+}
+
+export interface ChainTask {
+  readonly raw: Kv
+  readonly genesis: Genesis
+  readonly suite: SignatureSuite
+  /** Checks the blocks; by default this thread does. */
+  readonly inspector?: Inspector | undefined
+  readonly findings: Findings
+  readonly applied: number
+  readonly logEnd: number
+  /** Tree sizes whose roots the report must have. */
+  readonly sizes: ReadonlySet<number>
+  readonly onProgress: (height: number, logEnd: number) => void
+}
+
+export async function checkChain(task: ChainTask): Promise<ChainReport> {
+  const { raw, genesis, suite, findings, applied, logEnd, sizes, onProgress } = task
+  const walk = await ChainWalk.begin(suite, genesis)
+  const inspector = task.inspector ?? new BlockInspector(suite, genesis)
+  const derived = await DerivedCheck.begin(raw, findings)
+  const roots = new Map<number, Uint8Array>()
+  const badBlocks = new Set<number>()
+  let entries = 0
+  let pruned = 0
+  let signatures = 0
+  let size = 0
+  const keep = (facts: BlockFacts) => {
+    size = facts.size
+    if (sizes.has(size)) roots.set(size, facts.root)
+  }
+  const report = (height: number, what: string, lost: boolean) => {
+    findings.add(height <= applied ? 'block' : 'promise', `block ${height}`, what, lost)
+    if (height <= applied) badBlocks.add(height)
+  }
+
+  keep(await derived.block(inspectedGenesis(genesis)))
+  const ahead = new ReadAhead((height) => sift(raw, blockKey(height)), inspector, logEnd, walk.state)
+  while (walk.state.height < logEnd) {
+    const height = walk.state.height + 1
+    const found = await ahead.next()
+    if (found.problem === undefined) {
+      const change = found.change && decodeChange(found.change)
+      walk.resumeAfter(found.place, change)
+      if (found.change) inspector.change(found.change)
+      if (change) ahead.restart(walk.state)
+      if (found.unsigned !== undefined) report(height, found.unsigned, false)
+      entries += found.entries - found.pruned
+      pruned += found.pruned
+      signatures += found.signatures
+      if (height <= applied) keep(await derived.block(found))
+    } else {
+      report(height, found.problem, found.lost)
+      const facts = height <= applied && (await stepOver(raw, walk, derived, height))
+      if (!facts) break
+      keep(facts)
+      ahead.restart(walk.state)
+    }
+    onProgress(height, logEnd)
+  }
+  const { height } = walk.state
+  if (height < applied) {
+    findings.add(
+      'block',
+      `blocks ${height + 2} to ${applied}`,
+      `cannot be checked without block ${height + 1}`,
+    )
+  } else await derived.finish()
+  const followed = Math.min(height, applied)
+  return {
+    walk,
+    height: followed,
+    size,
+    complete: followed === applied,
+    badBlocks,
+    entries,
+    pruned,
+    signatures,
+    roots,
+  }
+}
+
+/** Skips a lost block if its facts and tiles agree. Cannot skip one that may carry a change of membership. */
+async function stepOver(
+  raw: Kv,
+  walk: ChainWalk,
+  derived: DerivedCheck,
+  height: number,
+): Promise<BlockFacts | undefined> {
+  const bytes = await siftValue(raw, factsKey(height))
+  if (!bytes) return undefined
+  const facts = decodeFacts(height, bytes)
+  if (facts.firstIndex !== walk.state.size || facts.size <= facts.firstIndex) return undefined
+  if (await mayCarryChange(raw, facts)) return undefined
+  const leafHashes = await leafHashesOf(raw, facts)
+  if (!leafHashes || toHex(leafHashes.at(-1)!) !== facts.hash) return undefined
+  const root = await derived.unread(leafHashes)
+  if (!equalBytes(root, facts.root)) return undefined
+  walk.resumeAfter(facts)
+  return facts
+}
+
+async function mayCarryChange(raw: Kv, { firstIndex, size }: BlockFacts): Promise<boolean> {
+  try {
+    for await (const [, value] of checkedKv(raw).range(CHANGES)) {
+      const index = fromU64(value)
+      if (index >= firstIndex && index < size) return true
+    }
+    return false
+  } catch {
+    return true
+  }
+}
+
+async function leafHashesOf(raw: Kv, { firstIndex, size }: BlockFacts): Promise<Uint8Array[] | undefined> {
+  const hashes: Uint8Array[] = []
+  for (let index = firstIndex; index < size; ) {
+    const tile = await siftValue(raw, tileKey(0, Math.floor(index / TILE_WIDTH)))
+    const end = Math.min(size, (Math.floor(index / TILE_WIDTH) + 1) * TILE_WIDTH)
+    for (; index < end; index++) {
+      const at = (index % TILE_WIDTH) * HASH_BYTES
+      if (!tile || tile.length < at + HASH_BYTES) return undefined
+      hashes.push(tile.slice(at, at + HASH_BYTES))
+    }
+  }
+  return hashes
+}
+
+/** Whether the genesis block of the store is the one that the directory has. */
+export function sameGenesis(stored: Uint8Array, genesis: Genesis): boolean {
+  try {
+    return decodeBlock(stored).id === genesis.block.id
+  } catch {
+    return false
+  }
+}

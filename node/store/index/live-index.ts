@@ -1,0 +1,225 @@
+/**
+ * The index of an open store. The records of the newest blocks are in memory, and all others in files. Nothing here needs
+ * a write-ahead log: whatever is missing or corrupt is derived from the blocks again.
+ */
+import { rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { Notices } from '../../platform/notices.ts'
+import { SerialQueue } from '../../platform/serial-queue.ts'
+import { CorruptFile } from '../base/corrupt-file.ts'
+import { ioError, StoreError } from '../base/store-error.ts'
+import type { RecordReader } from '../records/leveldb/layers.ts'
+import type { Amendments } from './amendments.ts'
+import { FileBuilder } from './file-builder.ts'
+import { closeAll, filesAmong, readIndexDirectory } from './index-directory.ts'
+import { IndexFile } from './index-file.ts'
+import { type IndexEvent, IndexUpkeep } from './index-upkeep.ts'
+import { IndexView } from './index-view.ts'
+import { MemoryPart, type Part } from './part.ts'
+import type { BlockSource, Change } from './ports.ts'
+
+/** About 32,000 records. */
+export const BUFFER_BYTES = 2.5 * 1024 * 1024
+/** The records of this many bytes of blocks go to a file, which bounds the work after a crash. */
+const BLOCK_BYTES_MAX = 16 * 1024 * 1024
+/** With this many buffers in memory, further blocks wait for a file to be written. */
+const BUFFERS_MAX = 4
+
+export interface IndexPorts {
+  readonly directory: string
+  readonly blocks: BlockSource
+  readonly amendments: Amendments
+  readonly bufferBytes: number
+  readonly free: () => Promise<number>
+}
+
+export class LiveIndex {
+  /** How long a read waits for a rebuild before it fails with StoreError `store-failed`. By default there is no limit. */
+  waitMs: number | undefined
+  onProgress: (height: number) => void = () => {}
+  readonly #ports: IndexPorts
+  readonly #view: IndexView
+  readonly #builder: FileBuilder
+  readonly #flushes = new SerialQueue()
+  readonly #waiting = new Set<(error?: unknown) => void>()
+  /** Parts for which a read has failed. */
+  readonly #needed = new Set<CorruptFile>()
+  readonly #upkeep: IndexUpkeep
+  #newest: MemoryPart
+  #blockBytes = 0
+  #isClosed = false
+  readonly #events = new Notices<IndexEvent>()
+
+  private constructor(ports: IndexPorts, parts: readonly Part[], applied: number) {
+    this.#ports = ports
+    this.#newest = new MemoryPart(applied + 1)
+    this.#view = new IndexView([...parts, this.#newest], ports.amendments)
+    this.#builder = new FileBuilder(ports.directory, ports.blocks, ports.free)
+    this.#upkeep = new IndexUpkeep({
+      ...ports,
+      view: this.#view,
+      builder: this.#builder,
+      onEvent: (event) => this.#report(event),
+      onRebuilt: (error) => this.#wake(error),
+      onProgress: (height) => this.onProgress(height),
+    })
+  }
+
+  /** Reads only the directory and the filter of each file. What is missing is rebuilt in the background. */
+  static async open(ports: IndexPorts, applied: number): Promise<LiveIndex> {
+    const { directory, blocks, amendments } = ports
+    await amendments.load()
+    const { parts, unused } = await readIndexDirectory(directory, applied, blocks)
+    for (const name of unused) await rm(join(directory, name), { force: true })
+    const index = new LiveIndex(ports, parts, applied)
+    void index.#upkeep.run()
+    return index
+  }
+
+  /** The blocks above this height are read again after a crash. */
+  get durableHeight(): number {
+    return this.#view.parts.find((part) => !(part instanceof IndexFile))!.from - 1
+  }
+
+  watch(listener: (event: IndexEvent) => void): void {
+    this.#events.watch(listener)
+  }
+
+  /** If `read` needs a part that is corrupt or missing, it is repeated after the rebuild. Throws StoreError. */
+  read<T>(read: (view: RecordReader) => T, deadline?: AbortSignal): T | Promise<T> {
+    if (this.#isClosed)
+      throw new StoreError('store-failed', `The index in ${this.#ports.directory} is closed.`)
+    try {
+      return read(this.#view)
+    } catch (error) {
+      if (!(error instanceof CorruptFile)) throw ioError(error)
+      const until = deadline ?? (this.waitMs === undefined ? undefined : AbortSignal.timeout(this.waitMs))
+      return this.#rebuilt(error, until).then(() => this.read(read, until))
+    }
+  }
+
+  /** Throws StoreError `store-failed` while a part is being rebuilt that a read has waited for in vain. */
+  checkAvailable(): void {
+    for (const problem of this.#needed) {
+      if (this.#view.parts.some((part) => part.problem?.file === problem.file)) throw unavailable(problem)
+      this.#needed.delete(problem)
+    }
+  }
+
+  /** Whether further blocks must wait for `flush`. */
+  get isFull(): boolean {
+    return this.#inMemory().length > BUFFERS_MAX
+  }
+
+  /** Call this for each block that is written, applied or not. */
+  countBlock(bytes: number): void {
+    this.#blockBytes += bytes
+  }
+
+  /** Call this when the blocks up to `height` have been applied. */
+  add(height: number, records: readonly Change[]): void {
+    const part = this.#newest
+    for (const { key, value } of records) part.set(key, value)
+    part.to = Math.max(part.to, height)
+    if (part.bytes < this.#ports.bufferBytes && this.#blockBytes < BLOCK_BYTES_MAX) return
+    this.flush().catch((error: unknown) => this.#report({ kind: 'failed', error }))
+  }
+
+  /** Call this after a failed write, which may have applied blocks or added amendments all the same. */
+  async recover(applied: number): Promise<void> {
+    await this.#ports.amendments.load()
+    while (this.#newest.to < applied) await this.#ports.blocks.extend(this.#newest, async (work) => work())
+  }
+
+  /** Writes the records in memory to files. Throws StoreError. */
+  flush(): Promise<void> {
+    const view = this.#view
+    if (this.#newest.to >= this.#newest.from) {
+      this.#newest = new MemoryPart(this.#newest.to + 1)
+      this.#blockBytes = 0
+      view.parts = [...view.parts, this.#newest]
+    }
+    return this.#flushes.run(async () => {
+      for (const part of this.#inMemory().slice(0, -1)) {
+        const file = await this.#builder.fromMemory(part).catch((error) => Promise.reject(ioError(error)))
+        view.parts = view.parts.map((each) => (each === part ? file : each))
+      }
+      void this.#upkeep.run()
+    })
+  }
+
+  /** Resolves when all records are in files, and no rebuild or merge is left. Throws StoreError. */
+  async settle(): Promise<void> {
+    await this.flush()
+    for (let part = this.#broken(); part; part = this.#broken()) await this.#rebuilt(part.problem!)
+    await this.#upkeep.run()
+  }
+
+  /** Yields the bytes of each step. A corrupt file is rebuilt in the background. */
+  async *verify(): AsyncGenerator<number> {
+    await this.flush()
+    for (const file of filesAmong(this.#view.parts)) {
+      try {
+        yield* file.verify()
+      } catch (error) {
+        if (!(error instanceof CorruptFile)) throw ioError(error)
+        void this.#upkeep.run()
+      }
+    }
+    void this.#upkeep.absorb()
+  }
+
+  async close(): Promise<void> {
+    if (this.#isClosed) return
+    this.#isClosed = true
+    this.#wake()
+    await this.#upkeep.stop()
+    // Without this file, which a full disk may not take, the next start is like one after a crash.
+    await this.flush().catch(() => {})
+    closeAll(this.#view.parts)
+  }
+
+  #inMemory(): MemoryPart[] {
+    return this.#view.parts.filter((part) => part instanceof MemoryPart)
+  }
+
+  #broken(): Part | undefined {
+    return this.#view.parts.find(({ problem }) => problem)
+  }
+
+  /** Settles when the next rebuild ends. */
+  #rebuilt(problem: CorruptFile, deadline?: AbortSignal): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const end = (error?: unknown) => {
+        this.#waiting.delete(end)
+        deadline?.removeEventListener('abort', expire)
+        if (error === undefined) return resolve()
+        this.#needed.add(problem)
+        reject(unavailable(problem, error))
+      }
+      const expire = () => end(problem)
+      if (deadline?.aborted) return expire()
+      deadline?.addEventListener('abort', expire)
+      this.#waiting.add(end)
+      void this.#upkeep.run()
+    })
+  }
+
+  #wake(error?: unknown): void {
+    for (const end of [...this.#waiting]) end(error)
+  }
+
+  #report(event: IndexEvent): void {
+    // A failure repeats, so it need not be kept.
+    if (this.#events.isWatched || event.kind !== 'failed') this.#events.add(event)
+  }
+}
+
+/** Not `store-damaged`, which would stop the node. With this code it steps down until the store can be reopened. */
+function unavailable(problem: CorruptFile, cause: unknown = problem): StoreError {
+  const state =
+    cause === problem
+      ? 'It is being rebuilt; try again later.'
+      : `Its rebuild has failed: ${ioError(cause).message}`
+  return new StoreError('store-failed', `${problem.message} ${state}`, { file: problem.file })
+}

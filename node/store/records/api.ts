@@ -1,0 +1,11 @@
+/** LevelDB with checksums, for the stores of features and the kernel's records: what the rest of the node may import. */
+export { DISK_RESERVE_BYTES } from '../base/disk.ts'
+export { quickReads } from '../base/quick-reads.ts'
+export { checkedKv } from './checked-kv.ts'
+export { cursorKey, META, OUTBOX, outboxKey, STORE_VERSION_OF_PLAIN_RAFT } from './keys.ts'
+export type { Kv, KvWrite } from './kv.ts'
+export { inspectLevel, type LevelOptions, openLevel } from './level.ts'
+export { hasStore } from './level-files.ts'
+export { checkVersion, layoutOf, refuseUnknown } from './meta.ts'
+export { siftValue } from './sift.ts'
+export { upgradeWrites } from './upgrade.ts'

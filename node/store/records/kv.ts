@@ -1,0 +1,63 @@
+/** The key-value store below the ledger: ordered keys, atomic batches, and durable writes. */
+
+export interface KvWrite {
+  readonly key: Uint8Array
+  /** Undefined deletes the key. */
+  readonly value?: Uint8Array
+}
+
+export interface KvRange {
+  /** First key, inclusive. */
+  readonly from: Uint8Array
+  /** Last key, exclusive. */
+  readonly to: Uint8Array
+  readonly reverse?: boolean
+  readonly limit?: number
+}
+
+/** What a block has at one place: the length and the bytes of a leaf, or a tombstone. Its checksum was right. */
+export interface BlockPiece {
+  readonly bytes: Uint8Array
+  readonly blockHash: Uint8Array
+}
+
+export interface Kv {
+  /** May resolve in the same turn of the event loop (quick-reads.ts). */
+  get(key: Uint8Array): Promise<Uint8Array | undefined>
+  /** No snapshot: a batch that is written meanwhile may show in some of the values only. */
+  getMany(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]>
+  /**
+   * Like `get` for a block, but gives only the leaf at `place` if the block is in a file. Absent where no block is.
+   */
+  getPiece?(key: Uint8Array, place: number): Promise<BlockPiece | Uint8Array | undefined>
+  /** The size of each leaf or tombstone of a block that is in a file, even if the file is lost. Undefined for other blocks. */
+  pieceSizes?(key: Uint8Array): Promise<number[] | undefined>
+  /**
+   * Place in `keys` and value of the first key that exists. Use it when most keys are absent: it looks them up one by
+   * one on the calling thread, because filters in memory answer nearly all absent ones.
+   */
+  findFirst(keys: readonly Uint8Array[]): Promise<readonly [number, Uint8Array] | undefined>
+  hasMany(keys: readonly Uint8Array[]): Promise<boolean[]>
+  /**
+   * All or nothing; with `sync` the batch is on the disk when the promise resolves. Throws StoreError
+   * `disk-full` or `store-failed`.
+   */
+  write(batch: readonly KvWrite[], sync: boolean): Promise<void>
+  /** No snapshot: a batch that is written meanwhile may show in the later records only. */
+  range(range: KvRange): AsyncIterable<readonly [Uint8Array, Uint8Array]>
+  /** Gives the space of deleted and replaced values in this range back to the disk. Absent where there are no files. */
+  compact?(range: Pick<KvRange, 'from' | 'to'>): Promise<void>
+  /**
+   * Verifies the checksums of LevelDB's files, and yields the bytes of each step. Throws StoreError `store-damaged`. Absent
+   * where there are no files.
+   */
+  verifyFiles?(): AsyncIterable<number>
+  /** Free bytes on the disk. */
+  free(): Promise<number>
+  /**
+   * Makes the store writable again after a failed write; until then every write fails. The disk then has all of the
+   * failed batch or nothing, so a caller that caches state must read it again.
+   */
+  reopen(): Promise<void>
+  close(): Promise<void>
+}
