@@ -319,6 +319,16 @@ describe('the house', () => {
     assert.deepEqual(wrong, [])
   })
 
+  it('reaches the files of blocks and of the index only through the port that the simulator replaces', () => {
+    const wrong = ['blocks', 'index', 'chain', 'scrub']
+      .flatMap((part) => filesBelow(`node/store/${part}`))
+      .filter((file) => importsOf(file).some((each) => /^node:fs|\/records\/level(?:db\/|\.ts)/.test(each)))
+    assert.deepEqual(
+      wrong.map(({ path }) => path),
+      [],
+    )
+  })
+
   it('imports cli/ only from command files, so that library code never prints or prompts', () => {
     const wrong = filesBelow('node')
       .filter(({ path }) => !COMMAND_FILE.test(path))

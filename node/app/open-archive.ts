@@ -7,7 +7,8 @@ import { boundedLog } from '../platform/bounded-log.ts'
 import { systemClock } from '../platform/clock.ts'
 import type { Logger } from '../platform/logger.ts'
 import { OperationError } from '../platform/operation-error.ts'
-import { openStoreDirectory, type StoreDirectoryOptions, type StoreKv } from '../store/open-store.ts'
+import type { StoreParts } from '../store/ledger-store.ts'
+import { openStoreDirectory, type StoreDirectoryOptions } from '../store/open-store.ts'
 import { type ArchiveSetting, migrateStore } from '../store/transfer/api.ts'
 
 /** Opens the store of a starting node. One of an earlier layout is upgraded if it is to have an archive. */
@@ -15,11 +16,11 @@ export async function openNodeStore(
   folder: string,
   options: StoreDirectoryOptions,
   logger: Logger,
-): Promise<StoreKv> {
+): Promise<StoreParts> {
   const open = () => openStoreDirectory(folder, options)
-  const kv = await open()
-  if (options.archive === undefined || kv.archive) return kv
-  await kv.close()
+  const parts = await open()
+  if (options.archive === undefined || parts.archive) return parts
+  await parts.close()
   const log = boundedLog(logger, systemClock.elapsed)
   await migrateStore(folder, (height, of) => log.info({ height, of }, 'upgrading the store for its archive'))
   logger.warn(`upgraded: ${STEP_TEXTS.indexes}`)

@@ -56,7 +56,6 @@ import { createServer } from '../rpc/server.ts'
 import { openTokenFile } from '../rpc/token-file.ts'
 import { tokenMethods } from '../rpc/token-methods.ts'
 import { LedgerStore } from '../store/ledger-store.ts'
-import { checkedKv } from '../store/records/api.ts'
 import { openArchive, openNodeStore } from './open-archive.ts'
 import { openFeatures } from './open-features.ts'
 import { keysMethod, ownKeys } from './own-keys.ts'
@@ -214,9 +213,9 @@ async function startOnce(
     const archive = archiveSetting(dir, config)
     // `upgradeFolder` has opened the store, if there is one.
     const opening = { wasOpen: true, onRepaired: repairedFiles.add, archive: archive?.address }
-    const kv = await openNodeStore(join(dir, FILES.store), opening, logger)
-    closers.push(() => kv.close())
-    const store = await LedgerStore.open(kv, genesis)
+    const parts = await openNodeStore(join(dir, FILES.store), opening, logger)
+    closers.push(() => parts.close())
+    const store = await LedgerStore.open(parts, genesis)
     const { statements, values } = await store.completeIndexes()
     if (statements > 0) logger.info({ statements }, 'in-toto statements were added to the index of events')
     if (values > 0)
@@ -237,9 +236,8 @@ async function startOnce(
         'it was removed, it will detect that and stop.'
       throw new FolderError('still-member', message, { dir })
     }
-    const checked = checkedKv(kv)
     const outbox = await Outbox.open({
-      kv: checked,
+      kv: parts.records,
       gateway: keys.gateway,
       clock: systemClock,
       random: Math.random,
@@ -360,7 +358,7 @@ async function startOnce(
     for (const { start } of opened) await start?.(stopWork.signal)
     const { follow } = kernel
     const size = () => store.tip.size
-    const followers = new Followers({ kv: checked, clock: systemClock, logger, follow, size })
+    const followers = new Followers({ kv: parts.records, clock: systemClock, logger, follow, size })
     closers.push(() => followers.stop())
     const runFollowers = () =>
       followers.run(

@@ -11,7 +11,7 @@ import { isObject } from '../../src/json.ts'
 import { syncFolder } from '../platform/durable-file.ts'
 import { isWithoutRole, tokensFromJson } from '../rpc/tokens.ts'
 import { LedgerStore, StoreError } from '../store/ledger-store.ts'
-import { openStoreDirectory } from '../store/open-store.ts'
+import { layoutIn, openStoreDirectory } from '../store/open-store.ts'
 import {
   checkedKv,
   checkVersion,
@@ -19,12 +19,10 @@ import {
   hasStore,
   type Kv,
   type LevelOptions,
-  layoutOf,
   META,
   openLevel,
   refuseUnknown,
   STORE_VERSION_OF_PLAIN_RAFT,
-  siftValue,
   upgradeWrites,
 } from '../store/records/api.ts'
 import { migrateStore, type OnProgress } from '../store/transfer/api.ts'
@@ -71,7 +69,7 @@ export async function upgradeFolder(dir: string, onRepaired?: LevelOptions['onRe
   const { genesis } = await readNodeFolder(dir)
   const raw = await openIfThere(dir, onRepaired)
   try {
-    const layout = await layoutIn(raw)
+    const layout = raw && (await layoutIn(raw))
     if (!raw || layout !== STORE_VERSION_OF_PLAIN_RAFT) {
       if (layout !== undefined) refuseUnknown(layout)
       return await upgradeFiles(dir)
@@ -100,7 +98,9 @@ export async function upgradeBesideStore(dir: string): Promise<Upgraded> {
     return undefined
   })
   try {
-    return await upgradeFiles(dir, { isFirstRelease: (await layoutIn(raw)) === STORE_VERSION_OF_PLAIN_RAFT })
+    return await upgradeFiles(dir, {
+      isFirstRelease: (raw && (await layoutIn(raw))) === STORE_VERSION_OF_PLAIN_RAFT,
+    })
   } finally {
     await raw?.close()
   }
@@ -188,8 +188,4 @@ function lacksRoles(path: string): Promise<boolean> {
 async function openIfThere(dir: string, onRepaired?: LevelOptions['onRepaired']): Promise<Kv | undefined> {
   const folder = join(dir, FILES.store)
   return (await hasStore(folder)) ? openLevel(folder, { create: false, onRepaired }) : undefined
-}
-
-async function layoutIn(raw: Kv | undefined): Promise<number | undefined> {
-  return raw && layoutOf(await siftValue(raw, META.version))
 }

@@ -1,6 +1,6 @@
 /**
- * Opens what a node keeps on disk, and holds its parts: Raft's log, the applied chain, the index of its leaves,
- * promises, certificates, pending entries. All parts share one Kv.
+ * What a node keeps on disk. `StoreParts` has the three parts, and the order in which a batch reaches them. `LedgerStore` is
+ * what the ledger uses: Raft's log, the applied chain, the index of its leaves, promises, certificates, pending entries.
  *
  * A crash is harmless because each of these writes is one atomic batch, on disk before anything follows from it:
  * - `open` writes genesis with every record that may never be absent. A missing record is then corruption, and never taken
@@ -15,29 +15,31 @@ import { refOf } from '../../consensus/log.ts'
 import { utf8 } from '../../src/bytes.ts'
 import type { ChainState } from '../../src/ledger/chain.ts'
 import { type Genesis, readGenesis } from '../../src/ledger/genesis.ts'
+import { SerialQueue } from '../platform/serial-queue.ts'
 import { DISK_RESERVE_BYTES } from './base/disk.ts'
-import { corruption } from './base/store-error.ts'
+import { corruption, ioError } from './base/store-error.ts'
 import type { Archive } from './blocks/archive/archive.ts'
+import { Blocks, type BlockWrite } from './blocks/blocks.ts'
 import { AppliedChain } from './chain/applied-chain.ts'
 import { Imports } from './chain/imports.ts'
 import { LeafIndex } from './chain/leaf-index.ts'
+import { type Batch, type CorruptRead, reporting } from './chain/parts.ts'
 import { Pruning } from './chain/pruning.ts'
 import { logWrites, RaftLog, toRaftBlock } from './chain/raft-log.ts'
 import { ValueList } from './chain/value-list.ts'
 import type { AppliedBlock } from './index/derived.ts'
-import type { StoreKv } from './index/indexed-kv.ts'
+import { Index } from './index/index.ts'
 import type { LiveIndex } from './index/live-index.ts'
 import type { BlockFacts } from './records/block-facts.ts'
 import { Certificates } from './records/certificates.ts'
-import { checkedKv } from './records/checked-kv.ts'
+import { checkedKv, type Records } from './records/checked-kv.ts'
 import { META } from './records/keys.ts'
-import type { Kv } from './records/kv.ts'
+import type { Kv, KvWrite } from './records/kv.ts'
 import type { MemberHistory } from './records/member-history.ts'
 import * as meta from './records/meta.ts'
 import { PendingStore } from './records/pending-store.ts'
 import { Promises } from './records/promises.ts'
 import type { TreeStore } from './records/tree-store.ts'
-import { type CorruptRead, watchedKv } from './records/watched-kv.ts'
 import { Scrubbing } from './scrub/scrubbing.ts'
 
 export { corruption, foreignStore, StoreError } from './base/store-error.ts'
@@ -53,6 +55,98 @@ export type { Checkpointed, Recovering } from './records/meta.ts'
 export type { TreeStore } from './records/tree-store.ts'
 export { appliedRetention } from './scrub/tombstone-check.ts'
 
+export class StoreParts {
+  readonly records: Records
+  readonly blocks: Blocks
+  readonly index: Index
+  /** Writes of blocks, reopening and closing. */
+  readonly #turns = new SerialQueue()
+  readonly #onClosed: () => void
+
+  constructor(records: Records, blocks: Blocks, index: Index, onClosed = () => {}) {
+    this.records = records
+    this.blocks = blocks
+    this.index = index
+    this.#onClosed = onClosed
+  }
+
+  /** All three parts in one Kv, as in layout 4. */
+  static within(kv: Kv): StoreParts {
+    const records = checkedKv(kv)
+    return new StoreParts(records, new Blocks(records), new Index(records))
+  }
+
+  get archive(): Archive | undefined {
+    return this.blocks.archive
+  }
+
+  /**
+   * One atomic write of records decides whether a batch has happened:
+   * 1. The files of new blocks are synced, and then the list of the files that they replace.
+   * 2. The records are written, with the pointers to the files, the index's amendments and the archive's stale marks.
+   * 3. The replaced files are removed. After a crash between 1 and 3, `Blocks.removeOrphans` clears up.
+   * 4. The index takes the new records into memory. After a crash, it derives them from the blocks again.
+   */
+  readonly write = async (batch: Batch, sync: boolean): Promise<void> => {
+    const { blocks = [], freed = [], applied, pruned } = batch
+    const { files: indexFiles } = this.index
+    for (const { bytes } of blocks) indexFiles?.countBlock(bytes?.length ?? 0)
+    if (applied !== undefined && indexFiles?.isFull) await indexFiles.flush()
+    const indexed = this.index.stage(batch.index ?? [], applied)
+    const records = [...(batch.records ?? []), ...indexed.records]
+    if (applied !== undefined) records.push(meta.appliedWrite(applied))
+    if (pruned !== undefined) records.push(meta.prunedWrite(pruned))
+    const marks = this.archive?.noteWrites(blocks.map(({ height }) => height))
+    if (marks) records.push(...(await marks))
+    const changed = [...blocks, ...freed.map((height) => ({ height }))]
+    // Pruning writes `pruned` together with a block. A later value of it must not overtake that write.
+    if (changed.length > 0 || pruned !== undefined || this.records.refusal)
+      await this.#turns.run(() => this.#writeWithBlocks(changed, records, sync))
+    else await this.records.write(records, sync)
+    indexed.adopt()
+  }
+
+  async #writeWithBlocks(
+    blocks: readonly BlockWrite[],
+    others: readonly KvWrite[],
+    sync: boolean,
+  ): Promise<void> {
+    if (this.records.refusal) throw this.records.refusal
+    const { files } = this.blocks
+    try {
+      const { created, records, leaving } = await this.blocks.plan(blocks)
+      const creating = created.map(({ name, bytes }) => files!.create(name, bytes))
+      // A failure counts only when all have ended: no file may appear after the search for orphans.
+      await Promise.allSettled(creating)
+      await Promise.all(creating)
+      if (leaving.length > 0) await files!.noteLeaving(leaving)
+      await this.records.write([...records, ...others], sync || created.length + leaving.length > 0)
+      if (leaving.length > 0) await files!.remove(leaving)
+    } catch (error) {
+      this.records.refusal = ioError(error)
+      throw this.records.refusal
+    }
+  }
+
+  /** Makes the store writable again after a failed write, which the disk has completely or not at all. */
+  async reopen(): Promise<void> {
+    this.index.files?.checkAvailable()
+    await this.#turns.run(async () => {
+      await this.records.reopen()
+      await this.blocks.removeOrphans()
+      this.records.refusal = undefined
+    })
+    await this.archive?.reload()
+    await this.index.files?.recover()
+  }
+
+  async close(): Promise<void> {
+    await this.index.files?.close()
+    this.archive?.close()
+    await this.#turns.run(() => this.records.close()).finally(this.#onClosed)
+  }
+}
+
 export interface StoreOptions {
   /**
    * Whether the node has never run. Otherwise an empty store means a lost disk, and is marked: the node has forgotten
@@ -64,6 +158,8 @@ export interface StoreOptions {
 }
 
 export class LedgerStore {
+  /** Their reads do not report to `onCorruptRead`. */
+  readonly parts: StoreParts
   readonly log: RaftLog
   readonly chain: AppliedChain
   readonly values: ValueList
@@ -84,72 +180,69 @@ export class LedgerStore {
   onCorruptRead: (read: CorruptRead) => void = () => {}
   /** Is told of each write that waits for the disk. */
   onSyncedWrite: () => void = () => {}
-  readonly #kv: Kv
   readonly #reserveBytes: number
 
-  private constructor(checked: Kv, genesis: Genesis, reserveBytes: number, { index, archive }: StoreKv) {
-    this.indexes = index
-    this.archive = archive
-    const kv: Kv = {
-      ...watchedKv(checked, (read) => this.onCorruptRead(read)),
-      write: (batch, sync) => {
-        if (sync) this.onSyncedWrite()
-        return checked.write(batch, sync)
-      },
-    }
-    this.#kv = kv
+  private constructor(given: StoreParts, genesis: Genesis, reserveBytes: number) {
+    this.parts = given
+    this.indexes = given.index.files
+    this.archive = given.archive
     this.#reserveBytes = reserveBytes
-    this.chain = new AppliedChain(kv, genesis)
-    this.log = new RaftLog(kv, this.chain)
-    this.values = new ValueList(kv, this.chain)
-    this.leaves = new LeafIndex(kv, this.chain, this.values)
-    this.promises = new Promises(kv, this.chain)
-    this.certificates = new Certificates(kv, this.chain)
-    this.pending = new PendingStore(kv)
-    this.imports = new Imports(kv, this.chain)
-    this.pruning = new Pruning(kv, this.chain, archive)
-    this.scrubbing = new Scrubbing(checked, this.chain, archive)
+    const write = (batch: Batch, sync: boolean) => {
+      if (sync) this.onSyncedWrite()
+      return given.write(batch, sync)
+    }
+    const parts = reporting({ ...given, write }, (read) => this.onCorruptRead(read))
+    this.chain = new AppliedChain(parts, genesis)
+    this.log = new RaftLog(parts, this.chain)
+    this.values = new ValueList(parts, this.chain)
+    this.leaves = new LeafIndex(parts, this.chain, this.values)
+    this.promises = new Promises(parts.records, this.chain)
+    this.certificates = new Certificates(parts.records, this.chain)
+    this.pending = new PendingStore(parts.records)
+    this.imports = new Imports(parts.records, this.chain)
+    this.pruning = new Pruning(parts, this.chain, this.archive)
+    this.scrubbing = new Scrubbing(given, this.chain)
   }
 
   /**
-   * Opens the store over `raw`, and writes genesis into an empty one. Throws StoreError: `store-version`,
+   * Opens the store, and writes genesis into an empty one. Throws StoreError: `store-version`,
    * `store-mismatch` for another ledger, `store-damaged`.
+   * @param source a bare Kv holds all three parts
    * @param founding genesis, or the bytes of its block
    */
   static async open(
-    raw: StoreKv,
+    source: StoreParts | Kv,
     founding: Genesis | Uint8Array,
     options: StoreOptions = {},
   ): Promise<LedgerStore> {
     const { fresh = false, reserveBytes = DISK_RESERVE_BYTES } = options
     const genesis = founding instanceof Uint8Array ? readGenesis(founding) : founding
-    await meta.checkLayout(raw)
-    const kv = checkedKv(raw)
-    const store = new LedgerStore(kv, genesis, reserveBytes, raw)
-    const version = await kv.get(META.version)
+    const parts = source instanceof StoreParts ? source : StoreParts.within(source)
+    await meta.checkLayout(parts.records.unchecked)
+    const store = new LedgerStore(parts, genesis, reserveBytes)
+    const version = await parts.records.get(META.version)
     if (version !== undefined) {
       meta.checkVersion(version, genesis.block.id)
       await store.chain.reload()
       return store
     }
-    for await (const _ of kv.range(ANYTHING)) throw corruption('The store has lost its version record.')
-    await store.chain.apply(
-      [{ block: genesis.block, entries: [] }],
-      [
-        meta.versionWrite(genesis.block.id),
-        meta.hardStateWrite(meta.NO_HARD_STATE),
-        meta.certifiedWrite({ block: refOf(toRaftBlock(genesis.block)), proof: { kind: 'genesis' } }),
-        meta.cosignedWrite(meta.NOTHING_COSIGNED),
-        ...logWrites([genesis.block]),
-        ...(fresh ? [] : [meta.recoveringWrite({ keys: [], why: 'lost' })]),
-      ],
+    for await (const _ of parts.records.keys(ANYTHING))
+      throw corruption('The store has lost its version record.')
+    const { records, blocks } = logWrites([genesis.block])
+    records.push(
+      meta.versionWrite(genesis.block.id),
+      meta.hardStateWrite(meta.NO_HARD_STATE),
+      meta.certifiedWrite({ block: refOf(toRaftBlock(genesis.block)), proof: { kind: 'genesis' } }),
+      meta.cosignedWrite(meta.NOTHING_COSIGNED),
+      ...(fresh ? [] : [meta.recoveringWrite({ keys: [], why: 'lost' })]),
     )
+    await store.chain.apply([{ block: genesis.block, entries: [] }], { records, blocks })
     return store
   }
 
   /** Makes the store writable again after a failed write, and reads its state from the disk. */
   async reopen(): Promise<void> {
-    await this.#kv.reopen()
+    await this.parts.reopen()
     await this.chain.reload()
   }
 
@@ -163,7 +256,7 @@ export class LedgerStore {
 
   /** Whether the node should stop writing before the disk is full. */
   async lowOnSpace(): Promise<boolean> {
-    return (await this.#kv.free()) < this.#reserveBytes
+    return (await this.parts.records.free()) < this.#reserveBytes
   }
 
   /**
@@ -175,7 +268,7 @@ export class LedgerStore {
   }
 
   close(): Promise<void> {
-    return this.#kv.close()
+    return this.parts.close()
   }
 
   // What most callers ask of the chain.

@@ -5,9 +5,8 @@
 import { createCipheriv } from 'node:crypto'
 import { openStoreDirectory } from '../../node/store/open-store.ts'
 import { encodeFacts } from '../../node/store/records/block-facts.ts'
-import { checkedKv } from '../../node/store/records/checked-kv.ts'
 import { eventHashKey, factsKey } from '../../node/store/records/keys.ts'
-import { appliedWrite, versionWrite } from '../../node/store/records/meta.ts'
+import { versionWrite } from '../../node/store/records/meta.ts'
 import { u64 } from '../../src/bytes.ts'
 import { bar, type Line } from '../support/terminal.ts'
 import type { Conclusion } from './conclude.ts'
@@ -51,9 +50,9 @@ export async function storeAlone({
   dir,
   line,
 }: StoreAloneOptions): Promise<Pick<Conclusion, 'figures' | 'tables'>> {
-  const empty = checkedKv(await openStoreDirectory(dir))
-  await empty.write([versionWrite(NO_HASH, layout)], true).finally(() => empty.close())
-  let raw = await openStoreDirectory(dir)
+  const empty = await openStoreDirectory(dir)
+  await empty.records.write([versionWrite(NO_HASH, layout)], true).finally(() => empty.close())
+  let parts = await openStoreDirectory(dir)
   const rows: number[][] = []
   const batches = Math.ceil(keys / BATCH_KEYS)
   try {
@@ -61,25 +60,27 @@ export async function storeAlone({
       const count = (end - done) * BATCH_KEYS
       const bytesBefore = (await diskBytesOf(process.pid)) ?? Number.NaN
       const writeMs = await cpuMsFor(async () => {
-        const kv = checkedKv(raw)
         for (; done < end; done++) {
           const batch = keysOf(done)
-          if (await kv.findFirst(batch)) throw new Error('A new key was found.')
+          if (await parts.index.stored.findFirst(batch)) throw new Error('A new key was found.')
           const writes = batch.map((key) => ({ key, value: u64(done) }))
-          await kv.write([...writes, { key: factsKey(done), value: FACTS }, appliedWrite(done)], false)
+          await parts.write(
+            { index: writes, records: [{ key: factsKey(done), value: FACTS }], applied: done },
+            false,
+          )
           line.update(`writing keys ${bar(done * BATCH_KEYS, keys)}`)
         }
-        await raw.index?.settle()
-        await raw.close()
+        await parts.index.files?.settle()
+        await parts.close()
       })
       const written = ((await diskBytesOf(process.pid)) ?? Number.NaN) - bytesBefore
       const onDisk = await bytesIn(dir)
       const openMs = await cpuMsFor(async () => {
-        raw = await openStoreDirectory(dir)
+        parts = await openStoreDirectory(dir)
       })
       const readMs = await cpuMsFor(async () => {
         for (let i = 0; i < READ_BATCHES; i++) {
-          const found = await checkedKv(raw).getMany(keysOf(Math.floor((i * done) / READ_BATCHES)))
+          const found = await parts.index.stored.getMany(keysOf(Math.floor((i * done) / READ_BATCHES)))
           if (found.includes(undefined)) throw new Error('A stored key is missing.')
         }
       })
@@ -95,7 +96,7 @@ export async function storeAlone({
       )
     }
   } finally {
-    await raw.close()
+    await parts.close()
   }
   return {
     figures: { keys, layout },

@@ -283,7 +283,7 @@ describe('a store with an archive', function () {
 
   it('uploads a segment again that is unreadable, and frees nothing if that fails', async () => {
     await archive({ keepBytes: 2 ** 30 })
-    store.archive.local.free = async () => 1_000
+    store.parts.records.free = async () => 1_000
     const path = segmentPath((await segments())[0])
     const refuse = (honest, asked) => (asked === path ? Promise.reject(new Error('cold')) : honest())
     const freeNext = () => new Archiver(store, OPTIONS).freeNext()
@@ -302,7 +302,7 @@ describe('a store with an archive', function () {
 
   it('frees nothing unverified because the node stops', async () => {
     await archive({ keepBytes: 2 ** 30 })
-    store.archive.local.free = async () => 1_000
+    store.parts.records.free = async () => 1_000
     faults = {
       all() {
         store.archive.close()
@@ -316,7 +316,7 @@ describe('a store with an archive', function () {
   it('frees local copies without the bucket if the disk is filling', async () => {
     await archive({ keepBytes: 2 ** 30 })
     faults = { all: () => Promise.reject(new Error('down')) }
-    store.archive.local.free = async () => 1_000
+    store.parts.records.free = async () => 1_000
     assert.equal(await new Archiver(store, OPTIONS).freeNext(), true)
     assert.equal(await store.archive.isRemote(1), true)
   })
@@ -446,7 +446,7 @@ describe('a store with an archive', function () {
         await write()
         if (left-- === 0) throw crash
       }
-      const { local: kv } = store.archive
+      const { records: kv } = store.parts
       const { write } = kv
       kv.write = (...given) => thenCrash(() => write(...given))
       faults = { write: thenCrash }

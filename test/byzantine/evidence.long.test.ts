@@ -205,7 +205,7 @@ describe('a node whose tree is not the one that the quorum certifies', function 
       await Promise.all(cluster.names.map((name) => cluster.stop(name)))
       // As if its blocks had been applied and not certified yet.
       const kv = await openStoreDirectory(join(cluster.folder('alpha'), FILES.store))
-      await kv.write([{ key: META.certificate }], true)
+      await kv.records.write([{ key: META.certificate }], true)
       await kv.close()
       const stopped = Promise.withResolvers<unknown>()
       node = await startNode(cluster.folder('alpha'), { logLevel: 'silent', onFatal: stopped.resolve })

@@ -55,14 +55,16 @@ export const MUTANTS: readonly Mutant[] = [
   {
     why: 'skips the fsync of term and vote',
     file: 'node/store/chain/raft-log.ts',
-    find: 'if (batch.length > 0) await this.#kv.write(batch, true)',
-    replace: 'if (batch.length > 0) await this.#kv.write(batch, blocks.length > 0)',
+    find: 'if (batch.length > 0) await this.#parts.write({ records: batch, blocks: written }, true)',
+    replace:
+      'if (batch.length > 0) await this.#parts.write({ records: batch, blocks: written }, blocks.length > 0)',
   },
   {
     why: 'skips the fsync of blocks',
     file: 'node/store/chain/raft-log.ts',
-    find: 'if (batch.length > 0) await this.#kv.write(batch, true)',
-    replace: 'if (batch.length > 0) await this.#kv.write(batch, blocks.length === 0)',
+    find: 'if (batch.length > 0) await this.#parts.write({ records: batch, blocks: written }, true)',
+    replace:
+      'if (batch.length > 0) await this.#parts.write({ records: batch, blocks: written }, blocks.length === 0)',
   },
   {
     why: 'cosigns before the pair is on disk',

@@ -1,4 +1,5 @@
 /** Real stores, damaged by hand: every case ends in a plain finding, and a repair brings the content back. */
+
 import assert from 'node:assert/strict'
 import { cp, mkdtemp, readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -7,13 +8,12 @@ import { opensslSuite } from '../../node/crypto/openssl.ts'
 import { answerFrom } from '../../node/ledger/sync/answer.ts'
 import { toRaftBlock } from '../../node/store/chain/raft-log.ts'
 import { checkDirectory, type DirectoryReport } from '../../node/store/check/check-directory.ts'
+import type { StoreParts } from '../../node/store/ledger-store.ts'
 import { LedgerStore } from '../../node/store/ledger-store.ts'
 import { openStoreDirectory } from '../../node/store/open-store.ts'
-import type { Kv } from '../../node/store/records/kv.ts'
-import { toHex, utf8 } from '../../src/bytes.ts'
 import { refused } from '../ledger/fixture.ts'
 import { memoryKv } from '../support/memory-kv.ts'
-import { type Chain, certify, fillStore, makeChain } from './fixture.ts'
+import { type Chain, certify, fillStore, makeChain, recordsOf } from './fixture.ts'
 
 const BLOCKS = 12
 
@@ -49,13 +49,13 @@ describe('a store on disk, damaged by hand', function () {
   })
   after(() => rm(dir, { recursive: true, force: true }))
 
-  async function contentOf(kv: Kv): Promise<string[]> {
+  async function contentOf(parts: StoreParts): Promise<string[]> {
     const found = []
-    for await (const [key, value] of kv.range({ from: utf8('A'), to: utf8('[') })) {
-      const name = new TextDecoder().decode(key)
+    for (const [key, value] of await recordsOf(parts)) {
+      const name = Buffer.from(key, 'hex').toString()
       // What a repair may not be able to bring back, and says so.
       if (/^M(?:hard-state|cosigned|certificate|recovering|log-end)$/.test(name)) continue
-      found.push(`${toHex(key)} ${toHex(value)}`)
+      found.push(`${key} ${value}`)
     }
     return found
   }

@@ -1,13 +1,15 @@
 /** Chains of real, signed blocks by the one validator of the example ledger, and stores that hold them. */
+
 import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { HardState } from '../../consensus/types.ts'
 import { opensslSuite } from '../../node/crypto/openssl.ts'
 import { toRaftBlock } from '../../node/store/chain/raft-log.ts'
 import type { AppliedBlock } from '../../node/store/index/derived.ts'
-import { LedgerStore } from '../../node/store/ledger-store.ts'
+import { LedgerStore, type StoreParts } from '../../node/store/ledger-store.ts'
+import { LOOKUP_BYTES } from '../../node/store/records/keys.ts'
 import type { Kv } from '../../node/store/records/kv.ts'
-import { utf8 } from '../../src/bytes.ts'
+import { fromU64, toHex, utf8 } from '../../src/bytes.ts'
 import type { MlDsaAlg, Signer } from '../../src/crypto/suite.ts'
 import { extend, genesisState } from '../../src/ledger/chain.ts'
 import { encodeChange } from '../../src/ledger/change.ts'
@@ -126,7 +128,11 @@ export const VOTED: HardState = {
  * A store in which `applied` blocks of the chain are applied and certified and the others wait in the log,
  * as it stands on a validator's disk.
  */
-export async function fillStore(kv: Kv, chain: Chain, applied = chain.blocks.length): Promise<LedgerStore> {
+export async function fillStore(
+  kv: Kv | StoreParts,
+  chain: Chain,
+  applied = chain.blocks.length,
+): Promise<LedgerStore> {
   const store = await LedgerStore.open(kv, chain.genesis.block.bytes, { fresh: true })
   for (const [i, block] of chain.blocks.entries()) {
     await store.log.put({ hardState: VOTED, blocks: [toRaftBlock(block.block)] })
@@ -141,6 +147,20 @@ export async function fillStore(kv: Kv, chain: Chain, applied = chain.blocks.len
   await store.promises.setCosigned({ size, root })
   await store.certificates.setNewest(await certify(size, root), size)
   return store
+}
+
+/** All that a store has, as layout 4 keeps it: key and value in hex, with whole blocks and the index, without amendments. */
+export async function recordsOf({ records, blocks, index }: StoreParts): Promise<[string, string][]> {
+  const found: [string, string][] = []
+  for (const letter of 'ABCDEFGHIJKLMNOPQRSTUVWYZ') {
+    const part = LOOKUP_BYTES.includes(letter) ? index.stored : records
+    for await (const [key, value] of part.range({
+      from: utf8(letter),
+      to: Uint8Array.of(letter.charCodeAt(0) + 1),
+    }))
+      found.push([toHex(key), toHex(letter === 'B' ? (await blocks.local(fromU64(key, 1)))! : value)])
+  }
+  return found
 }
 
 /** The paths of the files of large blocks in the folder of a store, without that of genesis. */

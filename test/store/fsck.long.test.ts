@@ -1,4 +1,5 @@
 /** A check finds every damage to a store, and a repair restores the same content or says what is lost. */
+
 import assert from 'node:assert/strict'
 import fc from 'fast-check'
 import { opensslSuite } from '../../node/crypto/openssl.ts'
@@ -6,7 +7,7 @@ import { answerFrom } from '../../node/ledger/sync/answer.ts'
 import { Findings } from '../../node/store/check/finding.ts'
 import { checkStore } from '../../node/store/check/fsck.ts'
 import { repairStore } from '../../node/store/check/repair.ts'
-import { LedgerStore } from '../../node/store/ledger-store.ts'
+import { LedgerStore, StoreParts } from '../../node/store/ledger-store.ts'
 import { checkedKv, sealValue } from '../../node/store/records/checked-kv.ts'
 import {
   blockKey,
@@ -70,7 +71,7 @@ describe('fsck', function () {
     const findings = new Findings()
     const { genesis } = chain
     const report = await checkStore({
-      ...{ raw, genesis, findings },
+      ...{ parts: StoreParts.within(raw), genesis, findings },
       name: 'ada',
       suite: opensslSuite,
       onProgress: () => {},
@@ -87,7 +88,7 @@ describe('fsck', function () {
     const { genesis } = chain
     const store = await LedgerStore.open(fresh, genesis.block.bytes, { fresh: true })
     const done = await repairStore({
-      ...{ raw, store, genesis, fetch },
+      ...{ parts: StoreParts.within(raw), store, genesis, fetch },
       suite: opensslSuite,
       badBlocks: report.badBlocks,
       forgetful: findings.forgetful,
@@ -140,7 +141,7 @@ describe('fsck', function () {
       await assert.rejects(check(kv), refused('unknown-rules'))
       const fresh = await LedgerStore.open(memoryKv(), chain.genesis.block.bytes, { fresh: true })
       const task = {
-        raw: kv,
+        parts: StoreParts.within(kv),
         store: fresh,
         genesis: chain.genesis,
         suite: opensslSuite,

@@ -7,19 +7,17 @@ import { basename, join } from 'node:path'
 import { opensslSuite } from '../../node/crypto/openssl.ts'
 import { Lifecycle } from '../../node/ledger/lifecycle.ts'
 import { createLogger } from '../../node/platform/logger.ts'
-import { BlockFiles } from '../../node/store/blocks/block-files.ts'
-import { FiledKv } from '../../node/store/blocks/filed-kv.ts'
+import { systemDisk } from '../../node/store/base/disk.ts'
 import { checkDirectory } from '../../node/store/check/check-directory.ts'
 import { IndexFile } from '../../node/store/index/index-file.ts'
 import { hashOfKey } from '../../node/store/index/index-view.ts'
-import { openIndexedKv } from '../../node/store/index/indexed-kv.ts'
 import { merge, pack, unpack } from '../../node/store/index/pages.ts'
+import type { StoreParts } from '../../node/store/ledger-store.ts'
 import { LedgerStore } from '../../node/store/ledger-store.ts'
 import { openStoreDirectory } from '../../node/store/open-store.ts'
-import { AMENDMENTS, blockKey, LOOKUPS } from '../../node/store/records/keys.ts'
-import type { Kv } from '../../node/store/records/kv.ts'
+import { AMENDMENTS, LOOKUPS } from '../../node/store/records/keys.ts'
 import { openLevel } from '../../node/store/records/level.ts'
-import { equalBytes, toHex, u64 } from '../../src/bytes.ts'
+import { toHex, u64 } from '../../src/bytes.ts'
 import { sha256 } from '../../src/crypto/hash.ts'
 import { refused } from '../ledger/fixture.ts'
 import { memoryKv } from '../support/memory-kv.ts'
@@ -40,9 +38,8 @@ describe('the index files', function () {
   let chain: Chain
   let root: string
   let folder: string
-  let twinKv: Kv
   let twin: LedgerStore
-  let raw: Kv
+  let raw: StoreParts
   let store: LedgerStore
   const open = async () => {
     raw = await openStoreDirectory(folder, { indexBufferBytes: 1 })
@@ -58,8 +55,7 @@ describe('the index files', function () {
   beforeEach(async () => {
     folder = await mkdtemp(join(root, 'copy-'))
     cpSync(join(root, 'intact'), folder, { recursive: true })
-    twinKv = memoryKv()
-    twin = await fillStore(twinKv, chain)
+    twin = await fillStore(memoryKv(), chain)
   })
   afterEach(() => raw?.close())
   after(() => rm(root, { recursive: true }))
@@ -91,7 +87,10 @@ describe('the index files', function () {
       }
     }
     for (const reverse of [false, true]) {
-      assert.deepEqual(await recordsOf(raw, reverse), await recordsOf(twinKv, reverse))
+      assert.deepEqual(
+        await recordsOf(raw.index.stored, reverse),
+        await recordsOf(twin.parts.records, reverse),
+      )
     }
   }
   const prune = (height: number) =>
@@ -134,7 +133,10 @@ describe('the index files', function () {
   const keysFrom = (first: number, count: number) =>
     Array.from({ length: count }, (_, i) => `E${Buffer.from(sha256(u64(first + i))).toString('latin1')}`)
   const fileOf = (pages: Iterable<Buffer>, records: number) =>
-    IndexFile.write(join(folder, 'loose'), { from: 0, to: 0, blockHash: '00'.repeat(32), records, pages })
+    IndexFile.write(
+      { disk: systemDisk, directory: join(folder, 'loose') },
+      { from: 0, to: 0, blockHash: '00'.repeat(32), records, pages },
+    )
   const fileWith = (keys: string[]) =>
     fileOf(merge([[pack(keys.toSorted().map((key) => ({ key, value: 'twelve bytes' })))]]), keys.length)
 
@@ -225,7 +227,7 @@ describe('the index files', function () {
     rmSync(path)
     flip(files()[0], 10)
     await open()
-    const search = () => Array.fromAsync(raw.range(LOOKUPS[0]))
+    const search = () => Array.fromAsync(raw.index.stored.range(LOOKUPS[0]))
     await assert.rejects(search(), refused('store-failed'))
     await assert.rejects(store.reopen(), refused('store-failed'))
     const [newest] = chain.blocks.at(-1).entries
@@ -239,10 +241,9 @@ describe('the index files', function () {
   it('make the node step down if a read waits too long for a rebuild, until that has ended', async () => {
     rmSync(files()[0])
     const slow = Promise.withResolvers<void>()
-    const below = new FiledKv(await openLevel(folder), new BlockFiles(folder))
-    const get = below.get.bind(below)
-    below.get = async (key) => (equalBytes(key, blockKey(1)) ? slow.promise.then(() => get(key)) : get(key))
-    raw = await openIndexedKv(below, join(folder, 'index'))
+    const read = (path: string) =>
+      basename(path).startsWith('1-') ? slow.promise.then(() => systemDisk.read(path)) : systemDisk.read(path)
+    raw = await openStoreDirectory(folder, { disk: { ...systemDisk, read } })
     try {
       store = await LedgerStore.open(raw, chain.genesis, { reserveBytes: 0 })
       store.indexes.waitMs = 1
@@ -283,7 +284,7 @@ describe('the index files', function () {
   })
 
   it('follow pruning: at once, after a restart, after a rebuild, and when they are rewritten', async () => {
-    const amendments = async () => (await Array.fromAsync(raw.range(AMENDMENTS))).length
+    const amendments = async () => (await Array.fromAsync(raw.records.range(AMENDMENTS))).length
     await open()
     for (const height of [2, 7]) await prune(height)
     await answersLikeTwin()

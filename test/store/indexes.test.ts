@@ -57,26 +57,29 @@ describe('the indexes of a store', function () {
     entries.push(await batchOf('c', ['x', 'x']))
     const block = await blockOn(genesisState(await exampleGenesis()), entries)
     assert.equal(block.seal.firstIndex, 5)
-    const writes = derivedWrites({ block, entries }, factsOf(block, new Uint8Array(32)))
-    const text = writes
+    const { records, index } = derivedWrites({ block, entries }, factsOf(block, new Uint8Array(32)))
+    const text = [...index, ...records]
       .filter(({ key }) => 'ESYJV'.includes(String.fromCharCode(key[0]!)))
       .map(({ key, value }) => `${toHex(key)} ${toHex(value!)}`)
     const place = '0000000000000005'
     const event = (id: string) => toHex(eventKey(eventName(EVENT.source, id)))
-    assert.deepEqual(text, [
-      ...['a-0', 'a-1', 'a-2'].map((id) => `${event(id)} 0000000000000005`),
-      `${event('b')} 0000000000000006`,
-      ...['c-0', 'c-1'].map((id) => `${event(id)} 0000000000000007`),
-      // First letter, then `printf %s /ci/payments | sha256sum | cut -c-32`, and so on.
-      `537eab8ec06593ed5b9c2728b5b8e43897${place} 000000010002`,
-      // In the list: its letter, that of the attribute, and the value.
-      `5653${toHex(utf8(EVENT.source))} ${place}`,
-      `59f044189992f4898c29c0ef5cfc0a55be${place} 000000010002`,
-      `5659${toHex(utf8(EVENT.type))} ${place}`,
-      `4a2d711642b726b04401627ca9fbac32f5${place} 00000002`,
-      `4aa1fce4363854ff888cff4b8e7875d600${place} 0000`,
-      `4a594e519ae499312b29433b7dd8a97ff0${place} 0001`,
-    ])
+    assert.deepEqual(
+      text.sort(),
+      [
+        ...['a-0', 'a-1', 'a-2'].map((id) => `${event(id)} 0000000000000005`),
+        `${event('b')} 0000000000000006`,
+        ...['c-0', 'c-1'].map((id) => `${event(id)} 0000000000000007`),
+        // First letter, then `printf %s /ci/payments | sha256sum | cut -c-32`, and so on.
+        `537eab8ec06593ed5b9c2728b5b8e43897${place} 000000010002`,
+        // In the list: its letter, that of the attribute, and the value.
+        `5653${toHex(utf8(EVENT.source))} ${place}`,
+        `59f044189992f4898c29c0ef5cfc0a55be${place} 000000010002`,
+        `5659${toHex(utf8(EVENT.type))} ${place}`,
+        `4a2d711642b726b04401627ca9fbac32f5${place} 00000002`,
+        `4aa1fce4363854ff888cff4b8e7875d600${place} 0000`,
+        `4a594e519ae499312b29433b7dd8a97ff0${place} 0001`,
+      ].sort(),
+    )
   })
 
   it('refuse every record that they would not write', () => {

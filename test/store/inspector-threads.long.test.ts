@@ -1,4 +1,5 @@
 /** Blocks inspected in threads: the same findings as in one thread, and an error instead of a wait when one fails. */
+
 import assert from 'node:assert/strict'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -8,6 +9,7 @@ import { opensslSuite } from '../../node/crypto/openssl.ts'
 import { ThreadPool } from '../../node/platform/thread-pool.ts'
 import { Findings } from '../../node/store/check/finding.ts'
 import { checkStore } from '../../node/store/check/fsck.ts'
+import { StoreParts } from '../../node/store/ledger-store.ts'
 import { sealValue } from '../../node/store/records/checked-kv.ts'
 import { blockKey, eventKey } from '../../node/store/records/keys.ts'
 import { BlockInspector, type Inspector } from '../../node/store/verify/block-inspector.ts'
@@ -43,7 +45,7 @@ describe('threads that inspect blocks', function () {
     const findings = new Findings()
     const { genesis } = chain
     const report = await checkStore({
-      ...{ raw, genesis, inspector, findings },
+      ...{ parts: StoreParts.within(raw), genesis, inspector, findings },
       name: 'ada',
       suite: opensslSuite,
       onProgress: () => {},

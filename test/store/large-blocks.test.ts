@@ -1,4 +1,5 @@
 /** A store on disk whose blocks are large enough for files of their own. */
+
 import { deepEqual, equal, match, ok, rejects } from 'node:assert/strict'
 import { cp, mkdtemp, readdir, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -8,13 +9,12 @@ import { opensslSuite } from '../../node/crypto/openssl.ts'
 import { answerFrom } from '../../node/ledger/sync/answer.ts'
 import { toRaftBlock } from '../../node/store/chain/raft-log.ts'
 import { checkDirectory } from '../../node/store/check/check-directory.ts'
-import { LedgerStore } from '../../node/store/ledger-store.ts'
-import { openStoreDirectory } from '../../node/store/open-store.ts'
+import { LedgerStore, type StoreParts } from '../../node/store/ledger-store.ts'
+import { openParts, openStoreDirectory } from '../../node/store/open-store.ts'
 import { checkedKv } from '../../node/store/records/checked-kv.ts'
 import { blockKey, META, STORE_VERSION } from '../../node/store/records/keys.ts'
-import type { Kv } from '../../node/store/records/kv.ts'
 import { openLevel } from '../../node/store/records/level.ts'
-import { toHex, utf8 } from '../../src/bytes.ts'
+import { equalBytes, toHex, utf8 } from '../../src/bytes.ts'
 import type { Entry } from '../../src/ledger/entry.ts'
 import { refused } from '../ledger/fixture.ts'
 import { memoryKv } from '../support/memory-kv.ts'
@@ -48,7 +48,7 @@ describe('a store with large blocks', function () {
   })
   after(() => rm(dir, { recursive: true }))
 
-  async function inStore(work: (store: LedgerStore, raw: Kv) => Promise<unknown>): Promise<void> {
+  async function inStore(work: (store: LedgerStore, raw: StoreParts) => Promise<unknown>): Promise<void> {
     const raw = await openStoreDirectory(folder, { create: false })
     try {
       await work(await LedgerStore.open(raw, chain.genesis), raw)
@@ -111,13 +111,13 @@ describe('a store with large blocks', function () {
   it('reads a block once for a caller that goes through it', () =>
     inStore(async (_, raw) => {
       let reads = 0
-      const [get, getPiece] = [raw.get.bind(raw), raw.getPiece!.bind(raw)]
-      const counted = <T>(key: Uint8Array, read: T) => {
-        if (key[0] === blockKey(0)[0]) reads++
-        return read
+      for (const method of ['get', 'piece']) {
+        const read = raw.blocks[method].bind(raw.blocks)
+        raw.blocks[method] = (...given) => {
+          reads++
+          return read(...given)
+        }
       }
-      raw.get = (key) => counted(key, get(key))
-      raw.getPiece = (key, place) => counted(key, getPiece(key, place))
       const store = await LedgerStore.open(raw, chain.genesis)
       reads = 0
       for (let index = firstOf(1); index < firstOf(3); index++) await store.chain.leaf(index)
@@ -142,9 +142,18 @@ describe('a store with large blocks', function () {
     equal((await blockFilesOf(folder)).length, BLOCKS)
   })
 
+  it('does not open without its files when one read of its version fails', async () => {
+    const level = await openLevel(folder)
+    let reads = 0
+    const get = async (key) =>
+      equalBytes(key, META.version) && reads++ === 0 ? utf8('corrupt') : level.get(key)
+    await rejects(openParts({ ...level, get }, folder, {}), damaged)
+    await inStore(hasLeavesOf(peer))
+  })
+
   it('serves no leaf of another block than the applied one', () =>
     inStore(async (store, raw) => {
-      await checkedKv(raw).write([{ key: blockKey(2), value: chain.blocks[0]!.block.bytes }], true)
+      await raw.write({ blocks: [{ height: 2, bytes: chain.blocks[0]!.block.bytes }] }, true)
       await rejects(store.chain.leaf(firstOf(2)), damaged)
     }))
 

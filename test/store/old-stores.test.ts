@@ -5,6 +5,7 @@
  * layout 4, and holds an in-toto statement twice, which is not in the index of events. That of layout 5 has one applied
  * block of 13 entries, in a file.
  */
+
 import assert from 'node:assert/strict'
 import { cp, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -25,14 +26,14 @@ import { openLevel } from '../../node/store/records/level.ts'
 import { Table } from '../../node/store/records/leveldb/table.ts'
 import { layoutOf } from '../../node/store/records/meta.ts'
 import { migrateStore } from '../../node/store/transfer/migrate.ts'
-import { equalBytes, fromHex } from '../../src/bytes.ts'
+import { fromHex, toHex } from '../../src/bytes.ts'
 import { decodeEntry, signEntry } from '../../src/ledger/entry.ts'
 import { createGenesis, type Genesis } from '../../src/ledger/genesis.ts'
 import { policyOf } from '../../src/ledger/membership.ts'
 import { bundleFromTexts } from '../../src/light/bundle.ts'
 import { verifyBundle } from '../../src/light/verify.ts'
 import { ADA, ALICE, adminSigner, CI, EVENT, exampleGenesis, PARAMETERS, refused } from '../ledger/fixture.ts'
-import { blockFilesOf, fillStore, makeChain, VOTED } from './fixture.ts'
+import { blockFilesOf, fillStore, makeChain, recordsOf, VOTED } from './fixture.ts'
 
 describe('a store of an earlier release', function () {
   this.timeout(30_000)
@@ -63,7 +64,7 @@ describe('a store of an earlier release', function () {
       const layouts = []
       for (const archive of [undefined, join(dir, 'archive')]) {
         const kv = await openNodeStore(folder, { archive }, createLogger('ada', 'silent'))
-        layouts.push([layoutOf(await checkedKv(kv).get(META.version)), kv.archive?.state.address])
+        layouts.push([layoutOf(await kv.records.get(META.version)), kv.archive?.state.address])
         await kv.close()
       }
       assert.deepEqual(layouts, [
@@ -75,15 +76,14 @@ describe('a store of an earlier release', function () {
 
   for (const version of ['1', '2']) {
     it(`is refused with layout ${version}, by the node and by fsck`, async () => {
-      const kv = await openStoreDirectory(join(dir, version), { create: false })
-      try {
-        await assert.rejects(LedgerStore.open(kv, await exampleGenesis()), (error: Error) => {
-          assert.match(error.message, new RegExp(`layout version ${version}; this program reads 4 to 6`))
-          return refused('store-version')(error)
-        })
-      } finally {
-        await kv.close()
+      const open = async () => {
+        const parts = await openStoreDirectory(join(dir, version), { create: false })
+        await LedgerStore.open(parts, await exampleGenesis()).finally(() => parts.close())
       }
+      await assert.rejects(open, (error: Error) => {
+        assert.match(error.message, new RegExp(`layout version ${version}; this program reads 4 to 6`))
+        return refused('store-version')(error)
+      })
       await assert.rejects(check(version), refused('store-version'))
     })
   }
@@ -184,19 +184,20 @@ describe('a store of an earlier release', function () {
         const kv = await opening
         const records = await Promise.all(ranges.map((range) => Array.fromAsync(kv.range(range))))
         await kv.close()
-        return records.flat().filter(([key]) => !equalBytes(key, META.version))
+        return records.flat()
       }
-      const ranges = Array.from({ length: 26 }, (_, i) => ({
-        from: Uint8Array.of(65 + i),
-        to: Uint8Array.of(66 + i),
-      }))
-      const before = await read(openStoreDirectory(folder), ranges)
+      const content = async () => {
+        const parts = await openStoreDirectory(folder)
+        const records = await recordsOf(parts).finally(() => parts.close())
+        return records.filter(([key]) => key !== toHex(META.version))
+      }
+      const before = await content()
       const old = await read(openLevel(folder), LOOKUPS)
       await assert.rejects(
         migrateStore(folder, () => assert.fail('interrupted')),
         /interrupted/,
       )
-      assert.deepEqual(await read(openStoreDirectory(folder), ranges), before)
+      assert.deepEqual(await content(), before)
       assert.deepEqual([await migrateStore(folder), await migrateStore(folder)], [true, false])
       assert.deepEqual(await read(openLevel(folder), LOOKUPS), [])
       // As after a crash that follows the change of the version record.
@@ -207,7 +208,7 @@ describe('a store of an earlier release', function () {
       )
       assert.equal(layoutOf(await checkedKv(level).get(META.version)), 6)
       await level.close()
-      assert.deepEqual(await read(openStoreDirectory(folder), ranges), before)
+      assert.deepEqual(await content(), before)
       assert.deepEqual((await check(name)).findings.kept, [])
       assert.equal(await migrateStore(folder), true)
     })

@@ -1,4 +1,5 @@
 /** What a store has after entries were pruned: everything but their content. */
+
 import { deepEqual, equal, ok, rejects } from 'node:assert/strict'
 import { mkdtemp, readdir, rm, stat } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -9,7 +10,7 @@ import { LedgerReader } from '../../node/ledger/reading/reader.ts'
 import { answerFrom } from '../../node/ledger/sync/answer.ts'
 import { Findings } from '../../node/store/check/finding.ts'
 import { checkStore } from '../../node/store/check/fsck.ts'
-import { LedgerStore } from '../../node/store/ledger-store.ts'
+import { LedgerStore, StoreParts } from '../../node/store/ledger-store.ts'
 import { openStoreDirectory } from '../../node/store/open-store.ts'
 import { readBackup, writeBackup } from '../../node/store/transfer/backup.ts'
 import { BackupReader, BackupWriter } from '../../node/store/transfer/backup-file.ts'
@@ -52,7 +53,7 @@ describe('a store whose old entries were pruned', function () {
   const findings = async (raw: MemoryKv) => {
     const found = new Findings()
     await checkStore({
-      raw,
+      parts: StoreParts.within(raw),
       genesis: chain.genesis,
       findings: found,
       name: 'ada',

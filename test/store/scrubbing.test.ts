@@ -1,4 +1,5 @@
 /** The scrubber over a real store: what it finds, what it repairs, and what it refuses to take from a peer. */
+
 import assert from 'node:assert/strict'
 import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
@@ -10,18 +11,10 @@ import { systemClock } from '../../node/platform/clock.ts'
 import { createLogger } from '../../node/platform/logger.ts'
 import { createMeters } from '../../node/platform/metrics.ts'
 import { Throttle } from '../../node/platform/throttle.ts'
+import { toBinary } from '../../node/store/base/coding.ts'
 import { BlockFiles } from '../../node/store/blocks/block-files.ts'
 import { openStoreDirectory } from '../../node/store/open-store.ts'
-import { sealValue } from '../../node/store/records/checked-kv.ts'
-import {
-  AMENDMENTS,
-  blockKey,
-  eventKey,
-  factsKey,
-  indexKey,
-  LOOKUPS,
-  leafKey,
-} from '../../node/store/records/keys.ts'
+import { eventKey, factsKey, indexKey, leafKey } from '../../node/store/records/keys.ts'
 import { openLevel } from '../../node/store/records/level.ts'
 import { u64, utf8 } from '../../src/bytes.ts'
 import { decodeBlock } from '../../src/ledger/block.ts'
@@ -30,7 +23,15 @@ import { encodeSyncAnswer } from '../../src/light/sync.ts'
 import { refused } from '../ledger/fixture.ts'
 import { until } from '../support/cluster.ts'
 import { memoryKv } from '../support/memory-kv.ts'
-import { blockFilesOf, type Chain, fillStore, makeChain, RETENTION_TIME, withRetention } from './fixture.ts'
+import {
+  blockFilesOf,
+  type Chain,
+  fillStore,
+  makeChain,
+  RETENTION_TIME,
+  recordsOf,
+  withRetention,
+} from './fixture.ts'
 
 const corrupt = refused('store-damaged')
 const unpaced = async (work) => work()
@@ -82,13 +83,7 @@ describe('the scrubber', function () {
     start(sources).scrubNow()
     await until(() => scrubber.status.scrubbed !== undefined || fatal !== undefined)
   }
-  /** All records but the amendments to the index, which the others include. */
-  const content = () =>
-    Promise.all(
-      [{ from: utf8('A'), to: AMENDMENTS.from }, ...LOOKUPS].map((range) =>
-        Array.fromAsync(raw.range(range)),
-      ),
-    )
+  const content = () => recordsOf(raw)
   const prune = (of, height: number, subject: string, prunedAt = RETENTION_TIME) =>
     of.pruning.prune({
       ...{ height, why: { prunedAt, decision: chain.decision }, pause: async () => {} },
@@ -129,15 +124,14 @@ describe('the scrubber', function () {
     const before = await content()
     const { block, entries } = chain.blocks[1]
     const wrong = leafKey(entries[1].hash)
-    await raw.write(
-      [
-        { key: eventKey(entries[0].names[0]) },
-        { key: factsKey(3) },
-        { key: indexKey('subject', 'app-0', block.seal.firstIndex), value: utf8('no checksum') },
-        { key: wrong, value: sealValue(wrong, u64(3)) },
-      ],
-      true,
-    )
+    const index = [{ key: eventKey(entries[0].names[0]) }, { key: wrong, value: u64(3) }]
+    await raw.write({ records: [{ key: factsKey(3) }], index }, true)
+    const unsealed = {
+      key: toBinary(indexKey('subject', 'app-0', block.seal.firstIndex)),
+      value: 'no checksum',
+    }
+    const { records, adopt } = store.indexes.amendments.stage([unsealed])
+    await raw.records.write(records, true).then(adopt)
     await scrub()
     assert.equal(scrubber.status.repairedRecords, 4)
     assert.deepEqual(await content(), before)
@@ -177,7 +171,7 @@ describe('the scrubber', function () {
       (await store.log.blocksFrom(0)).map(({ seal }) => seal.height),
       [3, 4],
     )
-    await raw.write([{ key: blockKey(4) }], true)
+    await raw.write({ blocks: [{ height: 4 }] }, true)
     await assert.rejects(store.log.blocksFrom(0), corrupt)
   })
 
@@ -266,7 +260,10 @@ describe('the scrubber', function () {
   }
 
   it('continues an interrupted pass, and begins the next one at genesis', async () => {
-    await raw.write([{ key: leafKey(chain.blocks[0].entries[0].hash) }, { key: blockKey(4) }], true)
+    await raw.write(
+      { index: [{ key: leafKey(chain.blocks[0].entries[0].hash) }], blocks: [{ height: 4 }] },
+      true,
+    )
     await store.scrubbing.setCursor(3)
     await scrub()
     await until(() => scrubber.status.repairedBlocks === 1)

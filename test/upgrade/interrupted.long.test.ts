@@ -24,7 +24,8 @@ async function contentOf(dir: string) {
     await kv.close()
   }
   await read(await openLevel(join(dir, 'store'), { create: false }), [{ from: utf8('A'), to: utf8('[') }])
-  await read(await openStoreDirectory(join(dir, 'store')), LOOKUPS)
+  const parts = await openStoreDirectory(join(dir, 'store'))
+  await read({ range: parts.index.stored.range, close: () => parts.close() }, LOOKUPS)
   const files = new Map<string, string>()
   for (const found of await readdir(dir, { withFileTypes: true })) {
     if (found.isFile() && !found.name.startsWith('.'))

@@ -87,7 +87,7 @@ export class Cosigner {
     const isNext = blocks.length === 1 && size === finality.size && size >= this.promisedSize
     const signs = this.#maySign && !this.#stopped && signer && this.#recordAt(size + 1, signer)
     const promises = isNext && Boolean(signs)
-    await store.chain.apply(blocks, [], promises)
+    await store.chain.apply(blocks, {}, promises)
     if (promises) this.#promised = store.chain.tip
   }
 

@@ -1,4 +1,5 @@
-/** What LevelDB's files have in common: checksums, variable-length integers and keys. */
+/** What LevelDB's files and the index files have in common: keys, rows, and the merge of sorted rows. */
+import type { CorruptFile } from './corrupt-file.ts'
 
 /** Bytes as a Latin-1 string. Such strings compare as their bytes do, and can be the keys of a Map. */
 export type Binary = string
@@ -71,4 +72,44 @@ export function firstWhere(length: number, holds: (position: number) => boolean)
     else low = middle + 1
   }
   return low
+}
+
+export interface Page {
+  readonly records: readonly (readonly [key: Binary, value: Binary])[]
+  /** What is left of the span. */
+  readonly rest: Span | undefined
+}
+
+/** A page ends after this many keys, deleted ones included, or after this many bytes of values. */
+const PAGE = { keys: 1_024, bytes: 262_144 }
+
+export interface RecordReader {
+  get(key: Binary): Binary | undefined
+  page(span: Span, limit: number, onCorrupt: (error: CorruptFile) => void): Page
+}
+
+/** Merges sources that each have the rows of a span in its order. */
+export function pageOf(sources: readonly Iterator<Row>[], span: Span, limit: number): Page {
+  const heads = sources.map((source): Row | undefined => source.next().value)
+  const records: [Binary, Binary][] = []
+  for (let keys = 1, bytes = 0; ; keys++) {
+    let next: Binary | undefined
+    for (const head of heads) {
+      if (head && (next === undefined || (span.reverse ? head.key > next : head.key < next))) next = head.key
+    }
+    if (next === undefined) return { records, rest: undefined }
+    let newest: Row | undefined
+    for (const [i, source] of sources.entries()) {
+      for (; heads[i]?.key === next; heads[i] = source.next().value) newest = newer(newest, heads[i])
+    }
+    if (newest?.value !== undefined) records.push([next, newest.value])
+    bytes += newest?.value?.length ?? 0
+    if (records.length >= limit || keys >= PAGE.keys || bytes >= PAGE.bytes) {
+      return { records, rest: span.reverse ? { ...span, to: next } : { ...span, from: `${next}\0` } }
+    }
+  }
+}
+
+export function newer(one: Row | undefined, other: Row | undefined): Row | undefined {
+  return !one || (other && other.sequence > one.sequence) ? other : one
 }

@@ -7,21 +7,24 @@
  */
 
 import { randomBytes } from 'node:crypto'
-import { closeSync, openSync, readSync } from 'node:fs'
-import { open, readdir, readFile, rm, rmdir } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { utf8 } from '../../../src/bytes.ts'
-import { makeFolder, syncFolder, writeDurably } from '../../platform/durable-file.ts'
-import { systemCode } from '../../platform/system-code.ts'
-import { quickReads } from '../base/quick-reads.ts'
+import { type Disk, type FileWriter, ifThere, writeSynced } from '../base/disk.ts'
 import { BLOCKS_DIRECTORY } from '../records/keys.ts'
 
 const LEAVING = 'LEAVING'
-const SHARD_FILES = 1_024
 const SHARD = /^\d+$/
 const FILE = /^\d+\/(\d+)-[0-9a-f]{16}$/
 
+export interface BlockFileSizes {
+  /** A smaller block stays a record, where it needs no sync of its own. */
+  readonly fileBytesMin?: number
+  readonly shardFiles?: number
+}
+
 export class BlockFiles {
+  readonly bytesMin: number
+  readonly #disk: Disk
   readonly #directory: string
   readonly #shardFiles: number
   #shard = 0
@@ -29,18 +32,20 @@ export class BlockFiles {
   #taken = 0
 
   /** Call `doubtful` before the first `newNames`. */
-  constructor(store: string, shardFiles = SHARD_FILES) {
+  constructor(disk: Disk, store: string, { fileBytesMin = 32_768, shardFiles = 1_024 }: BlockFileSizes = {}) {
+    this.#disk = disk
     this.#directory = join(store, BLOCKS_DIRECTORY)
+    this.bytesMin = fileBytesMin
     this.#shardFiles = shardFiles
   }
 
   /** The files that a crash or a failed write may have left over, each with the height of its block. */
   async doubtful(): Promise<{ name: string; height: number }[]> {
-    const shards = (await ifThere(readdir(this.#directory))) ?? []
+    const shards = (await this.#disk.list(this.#directory)) ?? []
     this.#shard = shards.reduce((max, name) => (SHARD.test(name) ? Math.max(max, Number(name)) : max), 0)
-    const newest = (await ifThere(readdir(join(this.#directory, `${this.#shard}`)))) ?? []
+    const newest = (await this.#disk.list(join(this.#directory, `${this.#shard}`))) ?? []
     this.#taken = newest.length
-    const leaving = (await ifThere(readFile(join(this.#directory, LEAVING), 'utf8'))) ?? ''
+    const leaving = Buffer.from((await this.read(LEAVING)) ?? []).toString()
     return [...newest.map((file) => `${this.#shard}/${file}`), ...leaving.split('\n')].flatMap((name) => {
       const height = FILE.exec(name)?.[1]
       return height === undefined ? [] : [{ name, height: Number(height) }]
@@ -60,86 +65,48 @@ export class BlockFiles {
   }
 
   async create(name: string, bytes: Uint8Array): Promise<void> {
-    const path = join(this.#directory, name)
-    // Each step waits for a turn of a busy event loop. So the write syncs by itself ('s'), beside the sync of the directory.
-    const file = await open(path, 'as').catch(async (error: unknown) => {
-      // Somebody may have deleted the shard.
-      if (systemCode(error) !== 'ENOENT') throw error
-      await this.#makeShard(dirname(path))
-      return open(path, 'as')
-    })
-    const write = async () => {
-      for (let at = 0; at < bytes.length; ) at += (await file.write(bytes, at)).bytesWritten
-      // There, such a write does not empty the cache of the drive.
-      if (process.platform === 'darwin') await file.sync()
-    }
-    await Promise.all([write().finally(() => file.close()), syncFolder(dirname(path))])
+    const [disk, path] = [this.#disk, join(this.#directory, name)]
+    // Each step waits for a turn of a busy event loop. So the write syncs by itself, beside the sync of the directory.
+    const open = () => disk.create(path, true)
+    // Somebody may have deleted the shard.
+    const file: FileWriter = (await ifThere(open())) ?? (await this.#makeShard(dirname(path)).then(open))
+    await Promise.all([file.write(bytes).finally(() => file.close()), disk.syncDirectory(dirname(path))])
   }
 
   /** Undefined if there is no such file. */
-  async read(name: string): Promise<Uint8Array | undefined> {
-    const bytes = await ifThere(readFile(join(this.#directory, name)))
-    return bytes && new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length)
+  read(name: string): Promise<Uint8Array | undefined> {
+    return this.#disk.read(join(this.#directory, name))
   }
 
   /** Undefined if there is no such file. The result is shorter if the file ends before `end`. */
-  async readPart(name: string, start: number, end: number): Promise<Uint8Array | undefined> {
-    const path = join(this.#directory, name)
-    const bytes = new Uint8Array(end - start)
-    const read = async () =>
-      quickReads.read(
-        () => fillNow(bytes, path, start),
-        () => fill(bytes, path, start),
-      )
-    const length = await ifThere(read())
-    return length === undefined ? undefined : bytes.subarray(0, length)
+  readPart(name: string, start: number, end: number): Promise<Uint8Array | undefined> {
+    return this.#disk.readPart(join(this.#directory, name), start, end)
   }
 
   /** Call this before the batch that leaves these files over, and `remove` after it. */
   async noteLeaving(names: readonly string[]): Promise<void> {
-    await makeFolder(this.#directory, 0o755)
-    await writeDurably(join(this.#directory, LEAVING), utf8(names.join('\n')))
-    await syncFolder(this.#directory)
+    await this.#disk.makeDirectory(this.#directory)
+    await writeSynced(this.#disk, join(this.#directory, LEAVING), [utf8(names.join('\n'))])
+    await this.#disk.syncDirectory(this.#directory)
   }
 
   /** Removes the files, and then the list LEAVING. A list that a power failure brings back does no harm. */
   async remove(names: readonly string[]): Promise<void> {
+    const disk = this.#disk
     const paths = names.map((name) => join(this.#directory, name))
-    for (const path of paths) await rm(path, { force: true })
+    for (const path of paths) await disk.remove(path)
     for (const shard of new Set(paths.map(dirname))) {
-      await ifThere(syncFolder(shard))
+      await ifThere(disk.syncDirectory(shard))
       // An empty directory keeps its size on most file systems. This fails for one that still has files.
-      if (shard !== join(this.#directory, `${this.#shard}`)) await rmdir(shard).catch(() => {})
+      if (shard !== join(this.#directory, `${this.#shard}`)) await disk.removeDirectory(shard).catch(() => {})
     }
-    await rm(join(this.#directory, LEAVING), { force: true })
+    await disk.remove(join(this.#directory, LEAVING))
   }
 
   async #makeShard(path: string): Promise<void> {
-    await makeFolder(path, 0o755)
-    await Promise.all([syncFolder(this.#directory), syncFolder(dirname(this.#directory))])
+    await this.#disk.makeDirectory(path)
+    await Promise.all(
+      [this.#directory, dirname(this.#directory)].map((each) => this.#disk.syncDirectory(each)),
+    )
   }
-}
-
-/** Fills `bytes` from the file, from `start` on. Returns how many there were. */
-async function fill(bytes: Uint8Array, path: string, start: number): Promise<number> {
-  const file = await open(path, 'r')
-  try {
-    return (await file.read(bytes, 0, bytes.length, start)).bytesRead
-  } finally {
-    await file.close()
-  }
-}
-
-/** Like `fill`, on the calling thread. */
-function fillNow(bytes: Uint8Array, path: string, start: number): number {
-  const file = openSync(path, 'r')
-  try {
-    return readSync(file, bytes, 0, bytes.length, start)
-  } finally {
-    closeSync(file)
-  }
-}
-
-function ifThere<T>(work: Promise<T>): Promise<T | undefined> {
-  return work.catch((error: unknown) => (systemCode(error) === 'ENOENT' ? undefined : Promise.reject(error)))
 }

@@ -1,4 +1,5 @@
 /** The applied blocks, the tree over their leaves, and the memberships that they define. */
+
 import { fromU64, toHex } from '../../../src/bytes.ts'
 import { invariant } from '../../../src/errors.ts'
 import type { ChainState } from '../../../src/ledger/chain.ts'
@@ -12,11 +13,12 @@ import { SerialQueue } from '../../platform/serial-queue.ts'
 import { corruption, type StoreError } from '../base/store-error.ts'
 import { type AppliedBlock, derivedWrites, factsOf } from '../index/derived.ts'
 import { type BlockFacts, decodeFacts } from '../records/block-facts.ts'
-import { blockKey, CHANGES, factsKey, firstIndexKey, META } from '../records/keys.ts'
-import type { Kv, KvWrite } from '../records/kv.ts'
+import { CHANGES, factsKey, firstIndexKey, META } from '../records/keys.ts'
+import type { KvWrite } from '../records/kv.ts'
 import { MemberHistory } from '../records/member-history.ts'
 import * as meta from '../records/meta.ts'
 import { TreeStore } from '../records/tree-store.ts'
+import type { Batch, Parts } from './parts.ts'
 
 const RECENT_BLOCKS_MAX = 8
 /** Room for the two largest blocks that one call of `leaves` may begin and end in. */
@@ -47,7 +49,7 @@ interface PlacedLeaf {
 export class AppliedChain {
   readonly genesis: Genesis
   readonly tree: TreeStore
-  readonly #kv: Kv
+  readonly #parts: Parts
   #members: MemberHistory
   #tip: BlockFacts = NO_BLOCK
   #prunedTo = 0
@@ -64,23 +66,23 @@ export class AppliedChain {
   readonly #rewriters = new SerialQueue()
 
   /** An empty chain. `reload` makes it the one on disk. */
-  constructor(kv: Kv, genesis: Genesis) {
-    this.#kv = kv
+  constructor(parts: Parts, genesis: Genesis) {
+    this.#parts = parts
     this.genesis = genesis
-    this.tree = new TreeStore(kv)
+    this.tree = new TreeStore(parts.records)
     this.#members = new MemberHistory(genesis.membership)
   }
 
   /** Takes the state from the disk: at the start, and after a failed write, which may have reached the disk or not. */
   async reload(): Promise<void> {
-    this.#tip = await this.#readFacts(meta.readApplied(await this.#kv.get(META.applied)))
-    this.#prunedTo = meta.readPruned(await this.#kv.get(META.pruned))
+    this.#tip = await this.#readFacts(meta.readApplied(await this.#parts.records.get(META.applied)))
+    this.#prunedTo = meta.readPruned(await this.#parts.records.get(META.pruned))
     await this.tree.reload(this.#tip.size)
     this.#recent.clear()
     this.#newest = []
     this.#found = []
     const members = new MemberHistory(this.genesis.membership)
-    for await (const [, value] of this.#kv.range(CHANGES)) {
+    for await (const [, value] of this.#parts.records.range(CHANGES)) {
       const index = fromU64(value)
       const leaf = await this.leaf(index)
       const facts = await this.factsOfLeaf(index)
@@ -117,10 +119,11 @@ export class AppliedChain {
    */
   async apply(
     blocks: readonly AppliedBlock[],
-    more: readonly KvWrite[] = [],
+    more: Pick<Batch, 'records' | 'blocks'> = {},
     promises = false,
   ): Promise<void> {
-    const batch = [...more]
+    const [batch, index]: [KvWrite[], KvWrite[]] = [[...(more.records ?? [])], []]
+    let pruned: number | undefined
     const tree = this.tree.append(
       blocks.flatMap(({ block }) => block.leafHashes),
       blocks.map(({ block }) => block.seal.firstIndex + block.leaves.length),
@@ -134,12 +137,14 @@ export class AppliedChain {
       })
       tip = factsOf(applied.block, tree.roots[i]!)
       facts.push(tip)
-      batch.push(...derivedWrites(applied, tip))
-      if (applied.block.holes) batch.push(this.prunedWrite(tip.size))
+      const derived = derivedWrites(applied, tip)
+      batch.push(...derived.records)
+      index.push(...derived.index)
+      if (applied.block.holes) pruned = this.notePruned(tip.size)
     }
     if (promises) batch.push(meta.cosignedWrite(tip))
-    batch.push(...tree.writes, meta.appliedWrite(tip.height))
-    await this.#kv.write(batch, true)
+    batch.push(...tree.writes)
+    await this.#parts.write({ ...more, records: batch, index, pruned, applied: tip.height }, true)
     tree.adopt()
     this.#tip = tip
     this.#newest = [...this.#newest, ...facts].slice(-NEWEST_FACTS_MAX)
@@ -172,7 +177,7 @@ export class AppliedChain {
       this.#found.find(holds)
     if (known) return known
     const range = { from: firstIndexKey(0), to: firstIndexKey(index + 1), reverse: true, limit: 1 }
-    for await (const [, height] of this.#kv.range(range)) {
+    for await (const [, height] of this.#parts.records.range(range)) {
       const facts = await this.#readFacts(fromU64(height))
       if (index >= facts.size) break
       this.#found = [facts, ...this.#found].slice(0, FOUND_FACTS_MAX)
@@ -185,7 +190,8 @@ export class AppliedChain {
   async blockBytes(height: number): Promise<Uint8Array | undefined> {
     const facts = await this.facts(height)
     if (!facts) return undefined
-    const bytes = await this.#readBlock(height)
+    const bytes = await this.#parts.blocks.get(height)
+    if (!bytes) throw corruption('An applied block is missing.', { height })
     leavesOf(bytes, facts) // throws if it is another block
     return bytes
   }
@@ -212,11 +218,11 @@ export class AppliedChain {
     return this.#prunedTo
   }
 
-  /** The record that a block has tombstones. `size` is the number of leaves up to its end. */
-  prunedWrite(size: number): KvWrite {
+  /** Notes that the block which ends at `size` has tombstones. Returns the `pruned` of its batch. */
+  notePruned(size: number): number {
     // Before the write, since a block may be pruned while others are applied.
     this.#prunedTo = Math.max(this.#prunedTo, size)
-    return meta.prunedWrite(this.#prunedTo)
+    return this.#prunedTo
   }
 
   /** Runs work that reads an applied block and writes it or its records again. Such work takes turns. */
@@ -238,10 +244,10 @@ export class AppliedChain {
     const place = index - firstIndex
     const recent = this.#recent.get(height)
     if (recent) return pick(recent, place)
-    const key = blockKey(height)
+    const { blocks } = this.#parts
     const rewrites = this.#rewrites
-    const isAlone = this.#kv.getPiece && this.#pieces.get(index - 1) !== height
-    const found = await (isAlone ? this.#kv.getPiece!(key, place) : this.#kv.get(key))
+    const isAlone = this.#pieces.get(index - 1) !== height
+    const found = await (isAlone ? blocks.piece(height, place) : blocks.get(height))
     if (!found) throw corruption('An applied block is missing.', { height })
     if (found instanceof Uint8Array) {
       const block = recentBlock(found, facts)
@@ -265,8 +271,8 @@ export class AppliedChain {
     const known = new Map(heights.map((height) => [height, this.#recent.get(height)]))
     const missing = heights.filter((height) => !known.get(height))
     const [facts, blocks] = await Promise.all([
-      this.#kv.getMany(missing.map(factsKey)),
-      this.#kv.getMany(missing.map(blockKey)),
+      this.#parts.records.getMany(missing.map(factsKey)),
+      this.#parts.blocks.getMany(missing),
     ])
     for (const [i, height] of missing.entries()) {
       const [fact, block] = [facts[i], blocks[i]]
@@ -295,14 +301,8 @@ export class AppliedChain {
     }
   }
 
-  async #readBlock(height: number): Promise<Uint8Array> {
-    const bytes = await this.#kv.get(blockKey(height))
-    if (bytes === undefined) throw corruption('An applied block is missing.', { height })
-    return bytes
-  }
-
   async #readFacts(height: number): Promise<BlockFacts> {
-    const bytes = await this.#kv.get(factsKey(height))
+    const bytes = await this.#parts.records.get(factsKey(height))
     if (bytes === undefined) throw corruption('The facts of an applied block are missing.', { height })
     return decodeFacts(height, bytes)
   }

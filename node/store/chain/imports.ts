@@ -48,8 +48,9 @@ export class Imports {
    */
   async install(blocks: readonly AppliedBlock[], certificates: readonly Certified[]): Promise<void> {
     const { height, term } = blocks.at(-1)!.block.seal
+    const log = logWrites(blocks.map(({ block }) => block))
     const writes: KvWrite[] = [
-      ...logWrites(blocks.map(({ block }) => block)),
+      ...log.records,
       { key: IMPORTED, value: u64(height) },
       ...certificates.map(({ size, note }) => ({ key: certificateKey(size), value: utf8(note) })),
       ...certificates.slice(-1).map(({ note }) => ({ key: META.certificate, value: utf8(note) })),
@@ -57,7 +58,7 @@ export class Imports {
     // Raft's term is never below that of a block in its log. A vote in this term or a later one must stay.
     const hardState = meta.readHardState(await this.#kv.get(META.hardState))
     if (hardState.term < term) writes.push(meta.hardStateWrite({ term, vote: undefined, abstains: true }))
-    await this.#chain.apply(blocks, writes)
+    await this.#chain.apply(blocks, { ...log, records: writes })
   }
 
   /** Not synced: after a crash, some blocks are verified again. */

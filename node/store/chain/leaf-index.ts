@@ -1,40 +1,40 @@
 /** Finds leaves: by hash, by the CloudEvent that they carry, by source, type or subject, by change of membership. */
+
 import { fromU64, u64 } from '../../../src/bytes.ts'
 import { decodeEntry, type Entry } from '../../../src/ledger/entry.ts'
 import { IN_TOTO_SOURCE } from '../../../src/ledger/event.ts'
 import { PAYLOAD_TYPES } from '../../../src/ledger/payload-types.ts'
 import { unlessCorrupt } from '../base/paced-reads.ts'
 import { type SearchStep, searchLeaves } from '../index/leaf-search.ts'
-import { changeKey, eventKey, type IndexedAttribute, LISTED, leafKey } from '../records/keys.ts'
-import type { Kv, KvWrite } from '../records/kv.ts'
+import { changeKey, eventKey, type IndexedAttribute, LISTED } from '../records/keys.ts'
+import type { KvWrite } from '../records/kv.ts'
 import type { AppliedChain } from './applied-chain.ts'
+import type { Parts } from './parts.ts'
 import type { ValueList } from './value-list.ts'
 
 export class LeafIndex {
-  readonly #kv: Kv
+  readonly #parts: Parts
   readonly #chain: Pick<AppliedChain, 'factsOfLeaf' | 'leaf' | 'tip'>
 
   readonly #values: Pick<ValueList, 'find'>
 
   constructor(
-    kv: Kv,
+    parts: Parts,
     chain: Pick<AppliedChain, 'factsOfLeaf' | 'leaf' | 'tip'>,
     values: Pick<ValueList, 'find'>,
   ) {
-    this.#kv = kv
+    this.#parts = parts
     this.#chain = chain
     this.#values = values
   }
 
   /** The index of each leaf, by leaf hash; undefined where the chain has no such leaf. */
-  async find(hashes: readonly Uint8Array[]): Promise<(number | undefined)[]> {
-    const found = await this.#kv.getMany(hashes.map(leafKey))
-    return found.map((bytes) => bytes && fromU64(bytes))
+  find(hashes: readonly Uint8Array[]): Promise<(number | undefined)[]> {
+    return this.#parts.index.leaves(hashes)
   }
 
-  /** As `find`, but reads no values. */
   async has(hashes: readonly Uint8Array[]): Promise<boolean[]> {
-    return this.#kv.hasMany(hashes.map(leafKey))
+    return (await this.find(hashes)).map((index) => index !== undefined)
   }
 
   /**
@@ -42,12 +42,9 @@ export class LeafIndex {
    * it is applied. Its records can be read a little earlier.
    */
   async recorded(entry: Entry): Promise<{ leaf: number | undefined; event: number | undefined }> {
-    const keys = [leafKey(entry.hash)]
-    for (const name of entry.names) keys.push(eventKey(name))
-    const [at, bytes] = (await this.#kv.findFirst(keys)) ?? []
-    const index = bytes && fromU64(bytes)
+    const { index, isSame } = (await this.#parts.index.first(entry.hash, entry.names)) ?? {}
     if (index === undefined || index >= this.#chain.tip.size) return { leaf: undefined, event: undefined }
-    return at === 0 ? { leaf: index, event: undefined } : { leaf: undefined, event: index }
+    return isSame ? { leaf: index, event: undefined } : { leaf: undefined, event: index }
   }
 
   /**
@@ -66,17 +63,17 @@ export class LeafIndex {
         if (entry.envelope.payloadType !== PAYLOAD_TYPES.inToto) continue
         const [name] = entry.names
         const key = eventKey(name!)
-        if (writes.size === 0 && (await this.#kv.get(key))) return 0
+        if (writes.size === 0 && (await this.#parts.index.stored.get(key))) return 0
         writes.set(name!, { key, value: u64(index) })
       }
     }
-    if (writes.size > 0) await this.#kv.write([...writes.values()], true)
+    if (writes.size > 0) await this.#parts.write({ index: [...writes.values()] }, true)
     return writes.size
   }
 
   /** Leaf index of change `sequence` of the membership. */
   async change(sequence: number): Promise<number | undefined> {
-    const bytes = await this.#kv.get(changeKey(sequence))
+    const bytes = await this.#parts.records.get(changeKey(sequence))
     return bytes && fromU64(bytes)
   }
 
@@ -102,7 +99,7 @@ export class LeafIndex {
     const first = from < to ? await this.#chain.factsOfLeaf(from) : undefined
     if (!first) return
     const { firstIndex } = first
-    yield* searchLeaves(this.#kv, { attributes, firstIndex, from, to, reverse, onRead })
+    yield* searchLeaves(this.#parts.index, { attributes, firstIndex, from, to, reverse, onRead })
   }
 
   /** The values that a pattern stands for; undefined if the indexes cannot find them, or find too many. */

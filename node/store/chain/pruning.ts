@@ -2,6 +2,7 @@
  * Removes the content of entries from applied blocks. What proves them stays: leaf hashes, tiles, seals and certificates,
  * and the names of their events, by which the ledger still finds a repeated event.
  */
+
 import { fromU64, u64, utf8 } from '../../../src/bytes.ts'
 import { sha256 } from '../../../src/crypto/hash.ts'
 import { decodeBlock } from '../../../src/ledger/block.ts'
@@ -9,20 +10,13 @@ import { type Entry, entryAt, prunedEntry } from '../../../src/ledger/entry.ts'
 import { encodeLeaves, type Hole } from '../../../src/ledger/hole.ts'
 import { SUBMITTED } from '../../../src/ledger/payload-types.ts'
 import { INDEX_MAX } from '../../../src/limits.ts'
+import { toBinary } from '../base/coding.ts'
 import type { Archive } from '../blocks/archive/archive.ts'
 import { attributeWrites } from '../index/derived.ts'
-import {
-  blockKey,
-  indexKey,
-  LISTED,
-  type ListedAttribute,
-  OUTBOX,
-  PENDING,
-  valueKey,
-  valuesFrom,
-} from '../records/keys.ts'
-import type { Kv, KvWrite } from '../records/kv.ts'
+import { LISTED, type ListedAttribute, OUTBOX, PENDING, valueKey, valuesFrom } from '../records/keys.ts'
+import type { KvWrite } from '../records/kv.ts'
 import type { AppliedChain } from './applied-chain.ts'
+import type { Parts } from './parts.ts'
 
 /** Entries that are decoded in one turn of the event loop. Each takes about 0.1 ms. */
 const READ_AT_ONCE = 8
@@ -42,16 +36,16 @@ export interface PruneTask {
   readonly pause: () => Promise<void>
 }
 
-type Chain = Pick<AppliedChain, 'blockBytes' | 'prunedWrite' | 'rewriting' | 'rewritten'>
+type Chain = Pick<AppliedChain, 'blockBytes' | 'notePruned' | 'rewriting' | 'rewritten'>
 
 export class Pruning {
-  readonly #kv: Kv
+  readonly #parts: Parts
   readonly #chain: Chain
   readonly #archive: Pick<Archive, 'roomFor'> | undefined
 
-  constructor(kv: Kv, chain: Chain, archive?: Pick<Archive, 'roomFor'>) {
+  constructor(parts: Parts, chain: Chain, archive?: Pick<Archive, 'roomFor'>) {
     this.#archive = archive
-    this.#kv = kv
+    this.#parts = parts
     this.#chain = chain
   }
 
@@ -86,24 +80,22 @@ export class Pruning {
     const leaves = block.leaves.map((leaf, place) => (holes.has(place) ? leaf.subarray(0, 0) : leaf))
     const value = encodeLeaves({ leaves, holes })
     const gone = valuesGone(before, after)
-    const changes = [
-      ...indexChanges(before, after, firstIndex),
-      ...(await this.#listChanges(gone, firstIndex)),
-    ]
-    const pruned = this.#chain.prunedWrite(firstIndex + block.leaves.length)
-    await this.#kv.write([{ key: blockKey(height), value }, pruned, ...changes], true)
+    const records = await this.#listChanges(gone, firstIndex)
+    const index = indexChanges(before, after, firstIndex)
+    const pruned = this.#chain.notePruned(firstIndex + block.leaves.length)
+    await this.#parts.write({ blocks: [{ height, bytes: value }], records, index, pruned }, true)
     // A new block may have brought a value back meanwhile.
     const late = await this.#listChanges(gone, firstIndex)
-    if (late.length > 0) await this.#kv.write(late, true)
+    if (late.length > 0) await this.#parts.records.write(late, true)
     this.#chain.rewritten(height)
     return { entries, bytes: block.bytes.length - value.length }
   }
 
   /** Removes the pruned content from the files, with the copies that were once pending, in the outbox or in the list of values. */
   async compact(from: number, to: number): Promise<void> {
-    await this.#kv.compact?.({ from: blockKey(from), to: blockKey(to + 1) })
-    await this.#kv.compact?.({ from: OUTBOX.from, to: PENDING.to })
-    await this.#kv.compact?.({ from: valueKey('source', ''), to: valuesFrom('type', '').to })
+    await this.#parts.blocks.compact(from, to)
+    await this.#parts.records.compact?.({ from: OUTBOX.from, to: PENDING.to })
+    await this.#parts.records.compact?.({ from: valueKey('source', ''), to: valuesFrom('type', '').to })
   }
 
   /** The list of values names the newest block of each, and here the newest one but the block that is pruned. */
@@ -111,7 +103,10 @@ export class Pruning {
     const changes: KvWrite[] = []
     for (const [attribute, value] of values) {
       const key = valueKey(attribute, value)
-      const [listed, newest] = [await this.#kv.get(key), await this.#newestBut(firstIndex, attribute, value)]
+      const [listed, newest] = [
+        await this.#parts.records.get(key),
+        await this.#newestBut(firstIndex, attribute, value),
+      ]
       if ((listed && fromU64(listed)) === newest) continue
       changes.push(newest === undefined ? { key } : { key, value: u64(newest) })
     }
@@ -119,8 +114,8 @@ export class Pruning {
   }
 
   async #newestBut(firstIndex: number, ...[attribute, value]: ListedValue): Promise<number | undefined> {
-    const range = { from: indexKey(attribute, value, 0), to: indexKey(attribute, value, INDEX_MAX) }
-    for await (const [key] of this.#kv.range({ ...range, reverse: true, limit: 2 })) {
+    const range = { from: 0, to: INDEX_MAX, reverse: true, limit: 2 }
+    for await (const [key] of this.#parts.index.blocksWith(attribute, value, range)) {
       const found = fromU64(key, key.length - 8)
       if (found !== firstIndex) return found
     }
@@ -142,15 +137,6 @@ function valuesGone(before: readonly Entry[], after: readonly Entry[]): ListedVa
 
 /** The indexes find only entries that have their content. */
 function indexChanges(before: readonly Entry[], after: readonly Entry[], firstIndex: number): KvWrite[] {
-  const left = new Map(attributeWrites(after, firstIndex).map((write) => [nameOf(write.key), write]))
-  return attributeWrites(before, firstIndex)
-    .filter(({ key }) => key[0] !== LIST_BYTE)
-    .map(({ key }) => left.get(nameOf(key)) ?? { key })
-}
-
-/** The first byte of the list of values. */
-const LIST_BYTE = valueKey('source', '')[0]
-
-function nameOf(key: Uint8Array): string {
-  return Buffer.from(key.buffer, key.byteOffset, key.length).toString('latin1')
+  const left = new Map(attributeWrites(after, firstIndex).index.map((write) => [toBinary(write.key), write]))
+  return attributeWrites(before, firstIndex).index.map(({ key }) => left.get(toBinary(key)) ?? { key })
 }

@@ -2,33 +2,36 @@
  * Raft's log on disk: the blocks, with the term, vote and lock that Raft writes together with them. A block is stored
  * once; applying it (applied-chain.ts) adds the records that make it findable and provable.
  */
+
 import type { Write } from '../../../consensus/driver.ts'
 import type { Certified, HardState, Block as RaftBlock } from '../../../consensus/types.ts'
 import { toHex } from '../../../src/bytes.ts'
 import { errorCode, invariant } from '../../../src/errors.ts'
 import { type Block, decodeBlock } from '../../../src/ledger/block.ts'
 import { corruption } from '../base/store-error.ts'
-import { blockKey, META } from '../records/keys.ts'
-import type { Kv, KvWrite } from '../records/kv.ts'
+import type { BlockWrite } from '../blocks/blocks.ts'
+import { META } from '../records/keys.ts'
+import type { KvWrite } from '../records/kv.ts'
 import * as meta from '../records/meta.ts'
 import type { AppliedChain } from './applied-chain.ts'
+import type { Parts } from './parts.ts'
 
 export class RaftLog {
-  readonly #kv: Kv
+  readonly #parts: Parts
   readonly #chain: Pick<AppliedChain, 'tip'>
 
-  constructor(kv: Kv, chain: Pick<AppliedChain, 'tip'>) {
-    this.#kv = kv
+  constructor(parts: Parts, chain: Pick<AppliedChain, 'tip'>) {
+    this.#parts = parts
     this.#chain = chain
   }
 
   async hardState(): Promise<HardState> {
-    return meta.readHardState(await this.#kv.get(META.hardState))
+    return meta.readHardState(await this.#parts.records.get(META.hardState))
   }
 
   /** The highest certified block of the log, on which this node is locked, and its proof. */
   async certified(): Promise<Certified> {
-    return meta.readCertified(await this.#kv.get(META.certified))
+    return meta.readCertified(await this.#parts.records.get(META.certified))
   }
 
   /**
@@ -39,16 +42,17 @@ export class RaftLog {
     const batch: KvWrite[] = []
     if (hardState) batch.push(meta.hardStateWrite(hardState))
     if (certified) batch.push(meta.certifiedWrite(certified))
+    const written: BlockWrite[] = []
     if (truncateFrom !== undefined) {
       invariant(truncateFrom > this.#chain.tip.height, 'A committed block would be truncated.', {
         truncateFrom,
       })
-      for (let height = truncateFrom; height <= logEndBefore; height++) batch.push({ key: blockKey(height) })
+      for (let height = truncateFrom; height <= logEndBefore; height++) written.push({ height })
     }
-    for (const block of blocks) batch.push({ key: blockKey(block.height), value: block.body })
+    for (const { height, body } of blocks) written.push({ height, bytes: body })
     const logEnd = blocks.at(-1)?.height ?? (truncateFrom === undefined ? undefined : truncateFrom - 1)
     if (logEnd !== undefined) batch.push(meta.logEndWrite(logEnd))
-    if (batch.length > 0) await this.#kv.write(batch, true)
+    if (batch.length > 0) await this.#parts.write({ records: batch, blocks: written }, true)
   }
 
   /** Writes Raft's state from another source than Raft, such as a repair. The log must end with the applied chain. */
@@ -73,17 +77,16 @@ export class RaftLog {
    */
   async blocksFrom(height: number, bytesMax = Number.POSITIVE_INFINITY): Promise<Block[]> {
     const blocks: Block[] = []
-    const end = meta.readLogEnd(await this.#kv.get(META.logEnd))
-    const range = { from: blockKey(height), to: blockKey(end + 1), reverse: true }
-    let next = end
+    let next = meta.readLogEnd(await this.#parts.records.get(META.logEnd))
     let bytes = 0
     const isOptional = () => next < this.#chain.tip.height
     try {
-      for await (const [, body] of this.#kv.range(range)) {
-        const block = decodeBlock(body, true)
-        if (block.seal.height !== next) break
+      while (next >= height) {
+        const body = await this.#parts.blocks.local(next)
+        const block = body && decodeBlock(body, true)
+        if (block?.seal.height !== next) break
         blocks.unshift(block)
-        bytes += body.length
+        bytes += block.bytes.length
         if (bytes > bytesMax && next <= this.#chain.tip.height) return blocks
         next--
       }
@@ -98,9 +101,9 @@ export class RaftLog {
 const NOTHING: Write = { hardState: undefined, truncateFrom: undefined, blocks: [], certified: undefined }
 
 /** The writes that put `blocks`, one at least, at the end of the log. */
-export function logWrites(blocks: readonly Block[]): KvWrite[] {
-  const writes: KvWrite[] = blocks.map(({ seal, bytes }) => ({ key: blockKey(seal.height), value: bytes }))
-  return [...writes, meta.logEndWrite(blocks.at(-1)!.seal.height)]
+export function logWrites(blocks: readonly Block[]): { records: KvWrite[]; blocks: BlockWrite[] } {
+  const records = [meta.logEndWrite(blocks.at(-1)!.seal.height)]
+  return { records, blocks: blocks.map(({ seal, bytes }) => ({ height: seal.height, bytes })) }
 }
 
 /** The block in Raft's terms. */

@@ -1,4 +1,5 @@
 /** The sources and types that the ledger has. */
+
 import { equalBytes, fromU64, fromUtf8, u64, utf8 } from '../../../src/bytes.ts'
 import { decodeEnvelope } from '../../../src/ledger/dsse.ts'
 import { decodeEntry } from '../../../src/ledger/entry.ts'
@@ -7,8 +8,9 @@ import { SUBMITTED } from '../../../src/ledger/payload-types.ts'
 import { corruption } from '../base/store-error.ts'
 import { decodeOffsets } from '../index/index-record.ts'
 import { INDEXED, indexKey, type ListedAttribute, valueKey, valuesFrom } from '../records/keys.ts'
-import type { Kv, KvWrite } from '../records/kv.ts'
+import type { KvWrite } from '../records/kv.ts'
 import type { AppliedChain } from './applied-chain.ts'
+import type { Parts } from './parts.ts'
 
 /** Values that one search reads: a hundredth of a second. */
 export const VALUES_READ_MAX = 4_096
@@ -32,11 +34,11 @@ interface IndexRecord {
 }
 
 export class ValueList {
-  readonly #kv: Kv
+  readonly #parts: Parts
   readonly #chain: Pick<AppliedChain, 'entry' | 'factsOfLeaf' | 'leaf' | 'tip'>
 
-  constructor(kv: Kv, chain: Pick<AppliedChain, 'entry' | 'factsOfLeaf' | 'leaf' | 'tip'>) {
-    this.#kv = kv
+  constructor(parts: Parts, chain: Pick<AppliedChain, 'entry' | 'factsOfLeaf' | 'leaf' | 'tip'>) {
+    this.#parts = parts
     this.#chain = chain
   }
 
@@ -55,7 +57,7 @@ export class ValueList {
     const found: { readonly value: string; readonly newest: number }[] = []
     let [read, more] = [0, false]
     onRead(SEEK_COST)
-    for await (const [key, record] of this.#kv.range(valuesFrom(attribute, start))) {
+    for await (const [key, record] of this.#parts.records.range(valuesFrom(attribute, start))) {
       more = read === VALUES_READ_MAX || found.length === max
       if (more) break
       read++
@@ -83,7 +85,7 @@ export class ValueList {
       if (!claim) throw corruption('An index names an entry that does not have the value.', { leaf })
       writes.push({ key: valueKey(attribute, claim[attribute]), value: u64(firstIndex) })
     }
-    await this.#kv.write(writes, true)
+    await this.#parts.records.write(writes, true)
     return writes.length
   }
 
@@ -94,7 +96,12 @@ export class ValueList {
     let to = Uint8Array.of(from[0]! + 1)
     for (let count = -1; count < found.length; ) {
       count = found.length
-      for await (const [key, record] of this.#kv.range({ from, to, reverse: true, limit: 1 })) {
+      for await (const [key, record] of this.#parts.index.stored.range({
+        from,
+        to,
+        reverse: true,
+        limit: 1,
+      })) {
         const firstIndex = fromU64(key, key.length - 8)
         found.push({ attribute, key, firstIndex, leaf: firstIndex + decodeOffsets(record)[0]! })
         to = key.slice(0, -8)
@@ -111,7 +118,7 @@ export class ValueList {
       if (!SUBMITTED.includes(decodeEnvelope(leaf).payloadType)) continue
       const { source } = decodeEntry(leaf).claims[0]!
       const [newest, facts] = await Promise.all([
-        this.#kv.get(valueKey('source', source)),
+        this.#parts.records.get(valueKey('source', source)),
         this.#chain.factsOfLeaf(index),
       ])
       return newest !== undefined && fromU64(newest) === facts!.firstIndex

@@ -1,10 +1,10 @@
 /** `fsck` as a library: checks a store directory, first its files and then its records, and rebuilds it on request. */
+
 import type { SignatureSuite } from '../../../src/crypto/suite.ts'
 import type { Genesis } from '../../../src/ledger/genesis.ts'
 import type { SyncAnswer } from '../../../src/light/sync.ts'
 import { StoreError } from '../base/store-error.ts'
-import type { StoreKv } from '../index/indexed-kv.ts'
-import type { LedgerStore } from '../ledger-store.ts'
+import type { LedgerStore, StoreParts } from '../ledger-store.ts'
 import { openStoreDirectory } from '../open-store.ts'
 import { hasStore } from '../records/level-files.ts'
 import { corruptParity, PARITY_DIRECTORY } from '../records/leveldb/parity.ts'
@@ -53,7 +53,7 @@ export async function checkDirectory(task: DirectoryTask, repair?: RepairOptions
     const message = `There is no store in ${directory}. A node that starts without one fetches everything from its peers.`
     throw new StoreError('store-missing', message)
   }
-  const raw = await openStoreDirectory(directory, {
+  const parts = await openStoreDirectory(directory, {
     create: false,
     archive: task.archive?.address,
     onProblems(problems) {
@@ -63,15 +63,15 @@ export async function checkDirectory(task: DirectoryTask, repair?: RepairOptions
   try {
     for (const name of await corruptParity(directory))
       findings.add('parity', `${PARITY_DIRECTORY}/${name}`, 'is corrupt')
-    return await checkAndRepair(task, raw, findings, repair)
+    return await checkAndRepair(task, parts, findings, repair)
   } finally {
-    await raw.close()
+    await parts.close()
   }
 }
 
 async function checkAndRepair(
   task: DirectoryTask,
-  raw: StoreKv,
+  parts: StoreParts,
   findings: Findings,
   repair: RepairOptions | undefined,
 ): Promise<DirectoryReport> {
@@ -80,12 +80,12 @@ async function checkAndRepair(
     (phase: 'checking' | 'rebuilding'): OnProgress =>
     (done, total) =>
       onProgress(phase, done, total)
-  const store = await checkStore({ ...task, raw, findings, onProgress: progress('checking') })
+  const store = await checkStore({ ...task, parts, findings, onProgress: progress('checking') })
   const hopeless = findings.count('fork') + findings.count('genesis') > 0
   if (!repair || hopeless || !(findings.damage || findings.forgetful)) return { findings, store }
   const build = async (fresh: LedgerStore) => {
     const report = await repairStore({
-      ...{ raw, store: fresh, genesis, suite },
+      ...{ parts, store: fresh, genesis, suite },
       badBlocks: store.badBlocks,
       forgetful: findings.forgetful,
       fetch: repair.fetch,
@@ -93,10 +93,10 @@ async function checkAndRepair(
       onProgress: progress('rebuilding'),
     })
     // LevelDB knows its directory by name. If it merged tables after the exchange, it would delete files of the new store.
-    await raw.close()
+    await parts.close()
     return report
   }
-  const archive = task.archive && { ...task.archive, end: raw.archive?.state.next ?? 0 }
+  const archive = task.archive && { ...task.archive, end: parts.archive?.state.next ?? 0 }
   const { result, kept } = await replaceStore(directory, genesis, build, archive)
   return { findings, store, repair: { ...result, kept } }
 }

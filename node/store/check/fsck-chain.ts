@@ -2,6 +2,7 @@
  * Verifies the blocks of a store that may be corrupt, from genesis to the end of the log. Where facts and tiles agree
  * on a lost block, the check skips it, so that one bad block does not hide the next.
  */
+
 import { equalBytes, fromU64, toHex } from '../../../src/bytes.ts'
 import type { SignatureSuite } from '../../../src/crypto/suite.ts'
 import { decodeBlock } from '../../../src/ledger/block.ts'
@@ -9,10 +10,9 @@ import { decodeChange } from '../../../src/ledger/change.ts'
 import type { Genesis } from '../../../src/ledger/genesis.ts'
 import { HASH_BYTES } from '../../../src/limits.ts'
 import { TILE_WIDTH } from '../../../src/merkle/tiles.ts'
+import type { Parts } from '../chain/parts.ts'
 import { type BlockFacts, decodeFacts } from '../records/block-facts.ts'
-import { checkedKv } from '../records/checked-kv.ts'
-import { blockKey, CHANGES, factsKey, tileKey } from '../records/keys.ts'
-import type { Kv } from '../records/kv.ts'
+import { CHANGES, factsKey, tileKey } from '../records/keys.ts'
 import { sift, siftValue } from '../records/sift.ts'
 import { BlockInspector, type Inspector, inspectedGenesis } from '../verify/block-inspector.ts'
 import { ChainWalk } from '../verify/chain-walk.ts'
@@ -40,7 +40,7 @@ export interface ChainReport {
 }
 
 export interface ChainTask {
-  readonly raw: Kv
+  readonly parts: Parts
   readonly genesis: Genesis
   readonly suite: SignatureSuite
   /** Checks the blocks; by default this thread does. */
@@ -54,10 +54,10 @@ export interface ChainTask {
 }
 
 export async function checkChain(task: ChainTask): Promise<ChainReport> {
-  const { raw, genesis, suite, findings, applied, logEnd, sizes, onProgress } = task
+  const { parts, genesis, suite, findings, applied, logEnd, sizes, onProgress } = task
   const walk = await ChainWalk.begin(suite, genesis)
   const inspector = task.inspector ?? new BlockInspector(suite, genesis)
-  const derived = await DerivedCheck.begin(raw, findings)
+  const derived = new DerivedCheck(parts, findings)
   const roots = new Map<number, Uint8Array>()
   const badBlocks = new Set<number>()
   let entries = 0
@@ -74,7 +74,7 @@ export async function checkChain(task: ChainTask): Promise<ChainReport> {
   }
 
   keep(await derived.block(inspectedGenesis(genesis)))
-  const ahead = new ReadAhead((height) => sift(raw, blockKey(height)), inspector, logEnd, walk.state)
+  const ahead = new ReadAhead((height) => sift(parts.blocks, height), inspector, logEnd, walk.state)
   while (walk.state.height < logEnd) {
     const height = walk.state.height + 1
     const found = await ahead.next()
@@ -90,7 +90,7 @@ export async function checkChain(task: ChainTask): Promise<ChainReport> {
       if (height <= applied) keep(await derived.block(found))
     } else {
       report(height, found.problem, found.lost)
-      const facts = height <= applied && (await stepOver(raw, walk, derived, height))
+      const facts = height <= applied && (await stepOver(parts, walk, derived, height))
       if (!facts) break
       keep(facts)
       ahead.restart(walk.state)
@@ -121,17 +121,17 @@ export async function checkChain(task: ChainTask): Promise<ChainReport> {
 
 /** Skips a lost block if its facts and tiles agree. Cannot skip one that may carry a change of membership. */
 async function stepOver(
-  raw: Kv,
+  parts: Parts,
   walk: ChainWalk,
   derived: DerivedCheck,
   height: number,
 ): Promise<BlockFacts | undefined> {
-  const bytes = await siftValue(raw, factsKey(height))
+  const bytes = await siftValue(parts.records, factsKey(height))
   if (!bytes) return undefined
   const facts = decodeFacts(height, bytes)
   if (facts.firstIndex !== walk.state.size || facts.size <= facts.firstIndex) return undefined
-  if (await mayCarryChange(raw, facts)) return undefined
-  const leafHashes = await leafHashesOf(raw, facts)
+  if (await mayCarryChange(parts, facts)) return undefined
+  const leafHashes = await leafHashesOf(parts, facts)
   if (!leafHashes || toHex(leafHashes.at(-1)!) !== facts.hash) return undefined
   const root = await derived.unread(leafHashes)
   if (!equalBytes(root, facts.root)) return undefined
@@ -139,9 +139,9 @@ async function stepOver(
   return facts
 }
 
-async function mayCarryChange(raw: Kv, { firstIndex, size }: BlockFacts): Promise<boolean> {
+async function mayCarryChange(parts: Parts, { firstIndex, size }: BlockFacts): Promise<boolean> {
   try {
-    for await (const [, value] of checkedKv(raw).range(CHANGES)) {
+    for await (const [, value] of parts.records.range(CHANGES)) {
       const index = fromU64(value)
       if (index >= firstIndex && index < size) return true
     }
@@ -151,10 +151,13 @@ async function mayCarryChange(raw: Kv, { firstIndex, size }: BlockFacts): Promis
   }
 }
 
-async function leafHashesOf(raw: Kv, { firstIndex, size }: BlockFacts): Promise<Uint8Array[] | undefined> {
+async function leafHashesOf(
+  parts: Parts,
+  { firstIndex, size }: BlockFacts,
+): Promise<Uint8Array[] | undefined> {
   const hashes: Uint8Array[] = []
   for (let index = firstIndex; index < size; ) {
-    const tile = await siftValue(raw, tileKey(0, Math.floor(index / TILE_WIDTH)))
+    const tile = await siftValue(parts.records, tileKey(0, Math.floor(index / TILE_WIDTH)))
     const end = Math.min(size, (Math.floor(index / TILE_WIDTH) + 1) * TILE_WIDTH)
     for (; index < end; index++) {
       const at = (index % TILE_WIDTH) * HASH_BYTES

@@ -2,12 +2,14 @@
  * Compares the records that follow from the blocks with those of a store: facts, indexes, tiles. It derives the records
  * of each block again. At the end it counts: a surplus record belongs to no block.
  */
+
 import { equalBytes, fromU64, toHex, utf8 } from '../../../src/bytes.ts'
 import { HASH_BYTES } from '../../../src/limits.ts'
 import { TILE_WIDTH } from '../../../src/merkle/tiles.ts'
+import type { Parts } from '../chain/parts.ts'
 import { type BlockFacts, encodeFacts } from '../records/block-facts.ts'
-import { factsKey, isLookupKey, LOOKUPS } from '../records/keys.ts'
-import type { Kv, KvWrite } from '../records/kv.ts'
+import { factsKey, LOOKUP_BYTES } from '../records/keys.ts'
+import type { KvWrite } from '../records/kv.ts'
 import { type Sifted, siftMany } from '../records/sift.ts'
 import { TreeStore } from '../records/tree-store.ts'
 import { type Inspected, leafHashesIn, recordsIn } from '../verify/block-inspector.ts'
@@ -28,7 +30,7 @@ const NAMES: Readonly<Record<string, string>> = {
 }
 
 export class DerivedCheck {
-  readonly #raw: Kv
+  readonly #parts: Parts
   readonly #findings: Findings
   readonly #tree: TreeStore
   /** Tiles at the right edge so far, by key in hex. */
@@ -45,17 +47,13 @@ export class DerivedCheck {
   /** Number of blocks with a source or type that the list lacks, or knows only from before. */
   #unlisted = 0
 
-  private constructor(raw: Kv, findings: Findings, tree: TreeStore) {
-    this.#raw = raw
+  constructor(parts: Parts, findings: Findings) {
+    this.#parts = parts
     this.#findings = findings
-    this.#tree = tree
+    this.#tree = new TreeStore(parts.records)
     this.#hasIndex = findings.count('index') === 0
     // Runs while other threads inspect the blocks, because this thread has little else to do.
-    this.#found = countRecords(raw)
-  }
-
-  static async begin(raw: Kv, findings: Findings): Promise<DerivedCheck> {
-    return new DerivedCheck(raw, findings, new TreeStore(raw))
+    this.#found = countRecords(parts)
   }
 
   /** Checks the records of the next block. Returns its facts. */
@@ -63,8 +61,8 @@ export class DerivedCheck {
     const { place, firstIndex, statements } = inspected
     const facts = { ...place, firstIndex, root: await this.#grow(leafHashesIn(inspected)) }
     const own = { key: factsKey(facts.height), value: encodeFacts(facts) }
-    const records = [...recordsIn(inspected)].filter(({ key }) => this.#hasIndex || !isLookupKey(key))
-    await this.#compare([own, ...records], `block ${facts.height}`, statements)
+    const { records, index } = recordsIn(inspected)
+    await this.#compare([own, ...records], `block ${facts.height}`, this.#hasIndex ? index : [], statements)
     return facts
   }
 
@@ -92,7 +90,7 @@ export class DerivedCheck {
     for (const [byte, name] of Object.entries(NAMES)) {
       // The number of records of an unread block is not known.
       if (this.#unread && byte !== 'T') continue
-      if (!this.#hasIndex && LOOKUPS.some(({ from }) => from[0] === byte.charCodeAt(0))) continue
+      if (!this.#hasIndex && LOOKUP_BYTES.includes(byte)) continue
       const found = counts.get(byte)
       if (found === undefined) {
         this.#findings.add('derived', name, 'cannot be read to its end')
@@ -120,14 +118,15 @@ export class DerivedCheck {
   }
 
   /** @param statements how many records of events may be absent, because earlier releases wrote none for statements */
-  async #compare(writes: readonly KvWrite[], at: string, statements = 0): Promise<void> {
+  async #compare(records: KvWrite[], at: string, index: KvWrite[] = [], statements = 0): Promise<void> {
     let mayLack = statements
     let isListed = true
-    const found = await siftMany(
-      this.#raw,
-      writes.map(({ key }) => key),
-    )
-    for (const [i, { key, value }] of writes.entries()) {
+    const keysOf = (writes: readonly KvWrite[]) => writes.map(({ key }) => key)
+    const found = [
+      ...(await siftMany(this.#parts.records, keysOf(records))),
+      ...(await siftMany(this.#parts.index.stored, keysOf(index))),
+    ]
+    for (const [i, { key, value }] of [...records, ...index].entries()) {
       const byte = String.fromCharCode(key[0]!)
       const stored = found[i]!
       const where = `${NAMES[byte]}, ${at}`
@@ -168,13 +167,14 @@ function isBefore(stored: Sifted, own: Uint8Array): boolean {
   return stored.value.length === own.length && fromU64(stored.value) < fromU64(own)
 }
 
-async function countRecords(raw: Kv): Promise<ReadonlyMap<string, number | undefined>> {
+async function countRecords(parts: Parts): Promise<ReadonlyMap<string, number | undefined>> {
   const counts = new Map<string, number | undefined>()
   for (const byte of Object.keys(NAMES)) {
     const [from, to] = [utf8(byte), Uint8Array.of(byte.charCodeAt(0) + 1)]
+    const part = LOOKUP_BYTES.includes(byte) ? parts.index.stored : parts.records
     let found = 0
     try {
-      for await (const _ of raw.range({ from, to })) found++
+      for await (const _ of part.keys({ from, to })) found++
       counts.set(byte, found)
     } catch {
       counts.set(byte, undefined)

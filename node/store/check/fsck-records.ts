@@ -1,4 +1,5 @@
 /** Checks the single records of a store, its certificates and pending entries against the verified chain. */
+
 import type { Certified, HardState } from '../../../consensus/types.ts'
 import { equalBytes, fromU64, fromUtf8, toHex, utf8 } from '../../../src/bytes.ts'
 import type { SignatureSuite } from '../../../src/crypto/suite.ts'
@@ -6,6 +7,7 @@ import { errorMessage } from '../../../src/errors.ts'
 import { decodeEntry } from '../../../src/ledger/entry.ts'
 import { cosignerName, policyOf } from '../../../src/ledger/membership.ts'
 import { type Certificate, verifyCertificate } from '../../../src/notes/certificate.ts'
+import type { Parts } from '../chain/parts.ts'
 import {
   CERTIFICATES,
   CURSOR_BYTES,
@@ -16,9 +18,8 @@ import {
   outboxKey,
   PENDING,
 } from '../records/keys.ts'
-import type { Kv, KvRange } from '../records/kv.ts'
 import * as meta from '../records/meta.ts'
-import { type Sifted, sift, siftValue } from '../records/sift.ts'
+import { keysIn, type Sifted, sift, siftValue } from '../records/sift.ts'
 import type { Findings } from './finding.ts'
 import type { ChainReport } from './fsck-chain.ts'
 
@@ -33,14 +34,14 @@ export interface Anchors {
 }
 
 /** Reads the single records and reports those that are corrupt or gone. */
-export async function readAnchors(raw: Kv, findings: Findings): Promise<Anchors> {
+export async function readAnchors(parts: Parts, findings: Findings): Promise<Anchors> {
   const read = async <T>(
     key: Uint8Array,
     kind: 'derived' | 'promise',
     where: string,
     decode: (bytes: Uint8Array) => T,
   ): Promise<T | undefined> => {
-    const found = await sift(raw, key)
+    const found = await sift(parts.records, key)
     if (found.is === 'there') {
       try {
         return decode(found.value)
@@ -57,22 +58,25 @@ export async function readAnchors(raw: Kv, findings: Findings): Promise<Anchors>
   const cosigned = await read(META.cosigned, 'promise', 'the checkpoint cosigned last', meta.readCosigned)
   const logEnd = await read(META.logEnd, 'promise', 'the height of the log', meta.readLogEnd)
   const applied = await read(META.applied, 'derived', 'the height of the applied chain', meta.readApplied)
-  const certificate = await sift(raw, META.certificate)
+  const certificate = await sift(parts.records, META.certificate)
   reportCorrupt(certificate, findings, 'the newest certificate')
   return { applied, logEnd, hardState, certified, cosigned, certificate: textOf(certificate) }
 }
 
 /** The tree sizes in promises and certificates. */
-export async function sizesOfInterest(raw: Kv, { cosigned, certificate }: Anchors): Promise<Set<number>> {
+export async function sizesOfInterest(
+  parts: Parts,
+  { cosigned, certificate }: Anchors,
+): Promise<Set<number>> {
   const sizes = new Set<number>()
   if (cosigned) sizes.add(cosigned.size)
   if (certificate !== undefined) sizes.add(sizeOf(certificate) ?? 0)
-  for await (const [key] of carefully(raw.range(CERTIFICATES))) sizes.add(fromU64(key, 1))
+  for (const key of await keysIn(parts.records, CERTIFICATES)) sizes.add(fromU64(key, 1))
   return sizes
 }
 
 export interface RecordsTask {
-  readonly raw: Kv
+  readonly parts: Parts
   readonly findings: Findings
   readonly suite: SignatureSuite
   /** Name of the node that owns the store. */
@@ -92,7 +96,7 @@ export async function checkRecords(task: RecordsTask): Promise<void> {
 }
 
 async function checkCertificates(task: RecordsTask): Promise<void> {
-  const { raw, findings, anchors, chain } = task
+  const { parts, findings, anchors, chain } = task
   const { members } = chain.walk
   const note = anchors.certificate
   const newest = note === undefined ? undefined : await judge(task, note, 'the newest certificate')
@@ -100,12 +104,12 @@ async function checkCertificates(task: RecordsTask): Promise<void> {
   const certified = newest?.checkpoint.size ?? 0
   for (let size = members.boundaryAbove(0); size !== undefined; size = members.boundaryAbove(size)) {
     // Nothing above it is certified, so this one may not exist yet.
-    if (certified < size || (await sift(raw, certificateKey(size))).is !== 'missing') continue
+    if (certified < size || (await sift(parts.records, certificateKey(size))).is !== 'missing') continue
     findings.add('certificate', `the certificate of the change at size ${size}`, 'is missing', true)
   }
-  for (const key of await keysIn(raw, CERTIFICATES)) {
+  for (const key of await keysIn(parts.records, CERTIFICATES)) {
     const where = `the certificate kept at size ${fromU64(key, 1)}`
-    const found = await sift(raw, key)
+    const found = await sift(parts.records, key)
     reportCorrupt(found, findings, where)
     const text = textOf(found)
     if (text === undefined) continue
@@ -174,15 +178,15 @@ async function checkPromises({ findings, anchors, chain, recovering }: RecordsTa
   }
 }
 
-async function checkPending({ raw, findings }: RecordsTask): Promise<void> {
+async function checkPending({ parts, findings }: RecordsTask): Promise<void> {
   try {
-    for await (const [key] of raw.range(PENDING)) {
-      const value = await siftValue(raw, key)
+    for await (const key of parts.records.keys(PENDING)) {
+      const value = await siftValue(parts.records, key)
       if (!value || !isEntry(value, key))
         findings.add('pending', `entry ${toHex(key.slice(1))}`, 'is corrupt')
     }
-    for await (const [key] of raw.range(OUTBOX)) {
-      const value = await siftValue(raw, key)
+    for await (const key of parts.records.keys(OUTBOX)) {
+      const value = await siftValue(parts.records, key)
       if (!value || !isOwnEvent(value, key))
         findings.add('pending', `event ${toHex(key.slice(1))} of this node`, 'is corrupt')
     }
@@ -191,9 +195,9 @@ async function checkPending({ raw, findings }: RecordsTask): Promise<void> {
   }
 }
 
-async function checkCursors({ raw, findings }: RecordsTask): Promise<void> {
-  for (const key of await keysIn(raw, CURSORS)) {
-    const value = await siftValue(raw, key)
+async function checkCursors({ parts, findings }: RecordsTask): Promise<void> {
+  for (const key of await keysIn(parts.records, CURSORS)) {
+    const value = await siftValue(parts.records, key)
     if (value?.length === CURSOR_BYTES) continue
     findings.add('derived', `the cursor of the follower ${fromUtf8(key.slice(1))}`, 'is corrupt')
   }
@@ -218,26 +222,20 @@ function isEntry(bytes: Uint8Array, key: Uint8Array): boolean {
 }
 
 /** Records under keys that no layout has. */
-async function checkUnknown({ raw, findings }: RecordsTask): Promise<void> {
+async function checkUnknown({ parts, findings }: RecordsTask): Promise<void> {
   const known = [...'ABCEFHIJLMOPSTVWXYZ']
   let from = new Uint8Array(0)
   for (const byte of [...known, undefined]) {
     const to = byte === undefined ? new Uint8Array(64).fill(255) : utf8(byte)
-    const [next] = await keysIn(raw, { from, to, limit: 1 })
+    const [next] = await keysIn(parts.records, { from, to, limit: 1 })
     if (next) findings.add('derived', `key ${toHex(next)}`, 'is not a key of any store layout', true)
     if (byte !== undefined) from = Uint8Array.of(byte.charCodeAt(0) + 1)
   }
   const meta = new Set(Object.values(META).map(toHex))
-  for (const key of await keysIn(raw, { from: utf8('M'), to: utf8('N') })) {
+  for (const key of await keysIn(parts.records, { from: utf8('M'), to: utf8('N') })) {
     if (!meta.has(toHex(key)))
       findings.add('derived', `key ${toHex(key)}`, 'is not a key of any store layout', true)
   }
-}
-
-export async function keysIn(raw: Kv, range: KvRange): Promise<Uint8Array[]> {
-  const found: Uint8Array[] = []
-  for await (const [key] of carefully(raw.range(range))) found.push(key.slice())
-  return found
 }
 
 function reportCorrupt(found: Sifted, findings: Findings, where: string): void {
@@ -253,14 +251,5 @@ function sizeOf(note: string): number | undefined {
     return meta.certificateSize(note)
   } catch {
     return undefined
-  }
-}
-
-/** Ends without an error where LevelDB cannot read on. */
-async function* carefully<T>(items: AsyncIterable<T>): AsyncGenerator<T> {
-  try {
-    yield* items
-  } catch {
-    // Reported by the check that reads the same records one by one.
   }
 }

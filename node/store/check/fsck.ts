@@ -2,12 +2,13 @@
  * Verifies a whole store and trusts no byte of it: blocks and all signatures, the records that follow from them,
  * certificates, and the node's promises. Only reads.
  */
+
 import type { SignatureSuite } from '../../../src/crypto/suite.ts'
 import { errorCode, errorMessage, QatError } from '../../../src/errors.ts'
 import { type Genesis, verifyGenesis } from '../../../src/ledger/genesis.ts'
 import { foreignStore } from '../base/store-error.ts'
+import type { Parts } from '../chain/parts.ts'
 import { blockKey, META } from '../records/keys.ts'
-import type { Kv } from '../records/kv.ts'
 import type { MemberHistory } from '../records/member-history.ts'
 import * as meta from '../records/meta.ts'
 import { appliedHeight, highest, sift } from '../records/sift.ts'
@@ -35,8 +36,7 @@ export interface StoreReport {
 }
 
 export interface StoreTask {
-  /** The Kv below the checksums. */
-  readonly raw: Kv
+  readonly parts: Parts
   readonly genesis: Genesis
   /** Name of the node that owns the store. */
   readonly name: string
@@ -49,7 +49,7 @@ export interface StoreTask {
 
 /** Throws StoreError if the store is of another ledger, layout or node, because that is not corruption. */
 export async function checkStore(task: StoreTask): Promise<StoreReport> {
-  const { raw, genesis, suite, inspector, findings, onProgress } = task
+  const { parts, genesis, suite, inspector, findings, onProgress } = task
   const nothing = {
     height: -1,
     size: 0,
@@ -67,19 +67,19 @@ export async function checkStore(task: StoreTask): Promise<StoreReport> {
   }
   await checkIdentity(task)
   await checkOwner(task)
-  const anchors = await readAnchors(raw, findings)
-  const applied = await appliedHeight(raw, anchors.applied)
+  const anchors = await readAnchors(parts, findings)
+  const applied = await appliedHeight(parts, anchors.applied)
   if (anchors.applied !== undefined && anchors.applied !== applied) {
     const what = `is recorded as ${anchors.applied}; there are facts up to block ${applied}`
     findings.add('derived', 'the height of the applied chain', what, true)
   }
-  const logEnd = Math.max(applied, anchors.logEnd ?? (await highest(raw, blockKey)))
-  const sizes = await sizesOfInterest(raw, anchors)
+  const logEnd = Math.max(applied, anchors.logEnd ?? (await highest(parts.records, blockKey)))
+  const sizes = await sizesOfInterest(parts, anchors)
   const range = { applied, logEnd, sizes }
-  const chain = await checkChain({ raw, genesis, suite, inspector, findings, ...range, onProgress })
+  const chain = await checkChain({ parts, genesis, suite, inspector, findings, ...range, onProgress })
   const recovering = await isRecovering(task)
-  await checkRecords({ raw, findings, suite, name: task.name, anchors, chain, recovering })
-  const beyond = await highest(raw, blockKey)
+  await checkRecords({ parts, findings, suite, name: task.name, anchors, chain, recovering })
+  const beyond = await highest(parts.records, blockKey)
   if (beyond > logEnd) {
     findings.add('promise', `block ${beyond}`, `is above the end of the log, ${logEnd}`, true)
   }
@@ -89,11 +89,11 @@ export async function checkStore(task: StoreTask): Promise<StoreReport> {
 }
 
 /** Checks version and genesis block against the genesis file of the directory. */
-async function checkIdentity({ raw, genesis, findings }: StoreTask): Promise<void> {
-  await meta.checkLayout(raw).catch((error: unknown) => {
+async function checkIdentity({ parts, genesis, findings }: StoreTask): Promise<void> {
+  await meta.checkLayout(parts.records.unchecked).catch((error: unknown) => {
     if (errorCode(error) === 'store-version') throw error // other problems are reported below
   })
-  const version = await sift(raw, META.version)
+  const version = await sift(parts.records, META.version)
   if (version.is !== 'there') {
     findings.add('derived', 'the version record', `is ${version.is}`, version.is === 'missing')
   } else {
@@ -104,7 +104,7 @@ async function checkIdentity({ raw, genesis, findings }: StoreTask): Promise<voi
       findings.add('derived', 'the version record', 'cannot be read')
     }
   }
-  const block = await sift(raw, blockKey(0))
+  const block = await sift(parts.blocks, 0)
   if (block.is !== 'there') {
     findings.add('derived', 'block 0 (genesis)', `is ${block.is}`, block.is === 'missing')
   } else if (!sameGenesis(block.value, genesis)) {
@@ -113,8 +113,8 @@ async function checkIdentity({ raw, genesis, findings }: StoreTask): Promise<voi
 }
 
 /** The owner may be missing: in a store of an early release, and in one that no node has used yet. */
-async function checkOwner({ raw, name, findings }: StoreTask): Promise<void> {
-  const found = await sift(raw, META.owner)
+async function checkOwner({ parts, name, findings }: StoreTask): Promise<void> {
+  const found = await sift(parts.records, META.owner)
   if (found.is === 'missing') return
   let owner: meta.Owner | undefined
   try {
@@ -126,8 +126,8 @@ async function checkOwner({ raw, name, findings }: StoreTask): Promise<void> {
   if (owner && owner.name !== name) throw foreignStore(owner.name, name)
 }
 
-async function isRecovering({ raw, findings }: StoreTask): Promise<boolean> {
-  const found = await sift(raw, META.recovering)
+async function isRecovering({ parts, findings }: StoreTask): Promise<boolean> {
+  const found = await sift(parts.records, META.recovering)
   if (found.is === 'missing') return false
   try {
     if (found.is === 'there') meta.readRecovering(found.value)

@@ -3,6 +3,7 @@
  * again, from the store or from a peer, and derives the other records from the blocks. What is lost is left out. The
  * new store is then marked, and its node signs nothing more with its keys.
  */
+
 import { equalBytes } from '../../../src/bytes.ts'
 import type { SignatureSuite } from '../../../src/crypto/suite.ts'
 import { errorCode } from '../../../src/errors.ts'
@@ -13,6 +14,7 @@ import { type Membership, policyOf } from '../../../src/ledger/membership.ts'
 import type { SyncAnswer } from '../../../src/light/sync.ts'
 import { verifyCertificate } from '../../../src/notes/certificate.ts'
 import { StoreError } from '../base/store-error.ts'
+import type { Parts } from '../chain/parts.ts'
 import { toRaftBlock } from '../chain/raft-log.ts'
 import type { AppliedBlock } from '../index/derived.ts'
 import type { LedgerStore } from '../ledger-store.ts'
@@ -27,18 +29,18 @@ import {
   PENDING,
   pendingKey,
 } from '../records/keys.ts'
-import type { Kv, KvWrite } from '../records/kv.ts'
+import type { KvWrite } from '../records/kv.ts'
 import * as meta from '../records/meta.ts'
-import { appliedHeight, highest, sift, siftValue } from '../records/sift.ts'
+import { appliedHeight, highest, keysIn, sift, siftValue } from '../records/sift.ts'
 import { checkPruning, installNew, type OnProgress } from '../transfer/backup.ts'
 import { ChainWalk, SIGNATURES_IN_FLIGHT } from '../verify/chain-walk.ts'
 import { SyncWalk } from '../verify/sync-walk.ts'
 import { Findings } from './finding.ts'
-import { type Anchors, isOwnEvent, keysIn, readAnchors } from './fsck-records.ts'
+import { type Anchors, isOwnEvent, readAnchors } from './fsck-records.ts'
 
 export interface RepairTask {
-  /** The corrupt store, below the checksums. */
-  readonly raw: Kv
+  /** The corrupt store. */
+  readonly parts: Parts
   /** A new store of the same ledger. */
   readonly store: LedgerStore
   readonly genesis: Genesis
@@ -70,9 +72,9 @@ export interface RepairReport {
 }
 
 export async function repairStore(task: RepairTask): Promise<RepairReport> {
-  const { raw, store, genesis, suite, forgetful, keys } = task
-  const anchors = await readAnchors(raw, new Findings())
-  const applied = await appliedHeight(raw, anchors.applied)
+  const { parts, store, genesis, suite, forgetful, keys } = task
+  const anchors = await readAnchors(parts, new Findings())
+  const applied = await appliedHeight(parts, anchors.applied)
   const walk = await ChainWalk.begin(suite, genesis)
   const sync = new SyncWalk(walk, suite)
   const fetched = await rebuildChain(task, walk, sync, applied)
@@ -80,7 +82,7 @@ export async function repairStore(task: RepairTask): Promise<RepairReport> {
   const unapplied = await restoreLog(task, walk)
   const kept = await restorePromises(task, anchors, walk.state.term)
   const pending = await restorePending(task)
-  const marked = await markOf(raw)
+  const marked = await markOf(parts)
   const recovering = forgetful || !kept || marked !== undefined
   const mark: meta.Recovering = marked?.keys.length ? marked : { ...marked, keys, why: 'repaired' }
   if (recovering) await store.promises.setRecovering(mark)
@@ -94,7 +96,7 @@ export async function repairStore(task: RepairTask): Promise<RepairReport> {
  * blocks from peers. Throws StoreError if a block is lost and no peer has it.
  */
 async function rebuildChain(
-  { raw, store, badBlocks, forgetful, fetch, onProgress }: RepairTask,
+  { parts, store, badBlocks, forgetful, fetch, onProgress }: RepairTask,
   walk: ChainWalk,
   sync: SyncWalk,
   applied: number,
@@ -116,7 +118,7 @@ async function rebuildChain(
     if (!answer || answer.blocks.length === 0) return false
     // A peer's answer also has the blocks after the lost one. They must neither remove entries nor bring pruned ones back.
     const blocks: Uint8Array[] = []
-    for (const bytes of answer.blocks) blocks.push(await ownCopyOr(raw, bytes))
+    for (const bytes of answer.blocks) blocks.push(await ownCopyOr(parts, bytes))
     const proven = await sync.take({ ...answer, blocks })
     await proven.verified
     await installNew(store, proven.applied)
@@ -126,7 +128,7 @@ async function rebuildChain(
   }
   while (walk.state.height < applied) {
     const height = walk.state.height + 1
-    const taken = badBlocks.has(height) ? undefined : takeLocal(walk, await siftValue(raw, blockKey(height)))
+    const taken = badBlocks.has(height) ? undefined : takeLocal(walk, await siftValue(parts.blocks, height))
     if (taken) {
       batch.push(taken.applied)
       checks.push(taken.verified)
@@ -152,9 +154,9 @@ async function rebuildChain(
 }
 
 /** The store's copy of a peer's block, if it is intact. */
-async function ownCopyOr(raw: Kv, bytes: Uint8Array): Promise<Uint8Array> {
+async function ownCopyOr(parts: Parts, bytes: Uint8Array): Promise<Uint8Array> {
   const { seal, id } = decodeBlock(bytes, true)
-  const own = await siftValue(raw, blockKey(seal.height))
+  const own = await siftValue(parts.blocks, seal.height)
   try {
     return own && decodeBlock(own, true).id === id ? own : bytes
   } catch {
@@ -175,7 +177,7 @@ function takeLocal(walk: ChainWalk, bytes: Uint8Array | undefined) {
 
 /** Returns the needed certificates that are lost. */
 async function restoreCertificates(
-  { raw, store, suite, fetch }: RepairTask,
+  { parts, store, suite, fetch }: RepairTask,
   walk: ChainWalk,
   anchors: Anchors,
   sync: SyncWalk,
@@ -208,15 +210,15 @@ async function restoreCertificates(
     size = walk.members.boundaryAbove(size)
   ) {
     if (size > store.tip.size) break
-    const local = meta.textOf(await siftValue(raw, certificateKey(size)))
+    const local = meta.textOf(await siftValue(parts.records, certificateKey(size)))
     if (await keep([local], size)) continue
     const { height } = (await store.chain.factsAtSize(size))!
     const answer = await fetch(height)
     if (!(await keep([answer?.certificate], size)))
       missing.push(`the certificate of the change at size ${size}`)
   }
-  for (const key of await keysIn(raw, CERTIFICATES)) {
-    const note = meta.textOf(await siftValue(raw, key))
+  for (const key of await keysIn(parts.records, CERTIFICATES)) {
+    const note = meta.textOf(await siftValue(parts.records, key))
     const size = await holds(note)
     if (size !== undefined) await store.certificates.keep(note!, size)
   }
@@ -232,11 +234,11 @@ async function restoreCertificates(
  * themselves show where the log ends: the record of its end may be corrupt, and Raft deletes the blocks that it
  * truncates.
  */
-async function restoreLog({ raw, store }: RepairTask, walk: ChainWalk): Promise<number> {
-  const end = await highest(raw, blockKey)
+async function restoreLog({ parts, store }: RepairTask, walk: ChainWalk): Promise<number> {
+  const end = await highest(parts.records, blockKey)
   const kept: AppliedBlock[] = []
   while (walk.state.height < end) {
-    const taken = takeLocal(walk, await siftValue(raw, blockKey(walk.state.height + 1)))
+    const taken = takeLocal(walk, await siftValue(parts.blocks, walk.state.height + 1))
     const valid = taken && (await taken.verified.then(() => true).catch(() => false))
     if (!valid) break
     kept.push(taken.applied)
@@ -264,8 +266,8 @@ async function restorePromises({ store }: RepairTask, anchors: Anchors, term: nu
 const UNREADABLE: meta.Recovering = { keys: [], why: 'unknown' }
 
 /** The mark of the corrupt store, if it has one. An unreadable mark counts. */
-async function markOf(raw: Kv): Promise<meta.Recovering | undefined> {
-  const found = await sift(raw, META.recovering)
+async function markOf(parts: Parts): Promise<meta.Recovering | undefined> {
+  const found = await sift(parts.records, META.recovering)
   if (found.is === 'missing') return undefined
   try {
     return found.is === 'there' ? meta.readRecovering(found.value) : UNREADABLE
@@ -275,22 +277,22 @@ async function markOf(raw: Kv): Promise<meta.Recovering | undefined> {
 }
 
 /** Returns the number of pending entries. What cannot be read is left out. */
-async function restorePending({ raw, store }: RepairTask): Promise<number> {
+async function restorePending({ parts, store }: RepairTask): Promise<number> {
   const records: KvWrite[] = []
-  for (const key of await keysIn(raw, OUTBOX)) {
-    const value = await siftValue(raw, key)
+  for (const key of await keysIn(parts.records, OUTBOX)) {
+    const value = await siftValue(parts.records, key)
     if (value && isOwnEvent(value, key)) records.push({ key, value })
   }
   // A follower without a cursor starts at the first leaf again, so a lost cursor loses nothing.
-  for (const key of await keysIn(raw, CURSORS)) {
-    const value = await siftValue(raw, key)
+  for (const key of await keysIn(parts.records, CURSORS)) {
+    const value = await siftValue(parts.records, key)
     if (value?.length === CURSOR_BYTES) records.push({ key, value })
   }
   if (records.length > 0) await store.pending.addRecords(records)
   const entries: Entry[] = []
   try {
-    for await (const [key] of raw.range(PENDING)) {
-      const entry = readEntry(await siftValue(raw, key))
+    for await (const key of parts.records.keys(PENDING)) {
+      const entry = readEntry(await siftValue(parts.records, key))
       if (entry && equalBytes(pendingKey(entry.hash), key)) entries.push(entry)
     }
   } catch {

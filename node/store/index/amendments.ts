@@ -4,55 +4,56 @@
  */
 import { fromU64 } from '../../../src/bytes.ts'
 import { RecentWrites } from '../base/recent-writes.ts'
-import { openValue, sealValue } from '../records/checked-kv.ts'
 import { AMENDMENTS, amendmentKey } from '../records/keys.ts'
 import type { Kv, KvWrite } from '../records/kv.ts'
 import { pack, unpack } from './pages.ts'
 import { ALL_KEYS } from './part.ts'
-import type { Amended, Change } from './ports.ts'
+import type { Change, Staged } from './ports.ts'
 
 interface Batch {
   readonly number: number
   readonly page: Buffer
 }
 
-export class Amendments implements Amended {
+export class Amendments {
   readonly #kv: Kv
   #batches: Batch[] = []
   #next = 0
   #rows = new RecentWrites(Number.MAX_SAFE_INTEGER)
   #bytesKept = 0
 
-  /** @param kv the Kv below the index and the checksums */
   constructor(kv: Kv) {
     this.#kv = kv
   }
 
-  get rows(): Amended['rows'] {
+  get rows(): Pick<RecentWrites, 'find' | 'rows'> {
     return this.#rows
   }
 
+  /** The size of those that have been added since the last `absorb`. */
   get newBytes(): number {
     return this.#rows.bytes - this.#bytesKept
   }
 
   async load(): Promise<void> {
     const batches: Batch[] = []
-    for await (const [key, stored] of this.#kv.range(AMENDMENTS)) {
-      batches.push({ number: fromU64(key, 1), page: Buffer.from(openValue(key, stored)) })
+    for await (const [key, page] of this.#kv.range(AMENDMENTS)) {
+      batches.push({ number: fromU64(key, 1), page: Buffer.from(page) })
     }
     this.#next = Math.max(this.#next, (batches.at(-1)?.number ?? -1) + 1)
     this.#adopt(batches)
   }
 
-  /** Writes the changes and `others` in one atomic batch. */
-  async write(changes: readonly Change[], others: readonly KvWrite[], sync: boolean): Promise<void> {
+  stage(changes: readonly Change[]): Staged {
     const batch = { number: this.#next++, page: pack(changes) }
-    await this.#kv.write([...others, writeOf(batch)], sync)
-    this.#batches.push(batch)
-    for (const { key, value } of changes) this.#rows.set(key, value)
+    const adopt = () => {
+      this.#batches.push(batch)
+      for (const { key, value } of changes) this.#rows.set(key, value)
+    }
+    return { records: [writeOf(batch)], adopt }
   }
 
+  /** Gives `apply` all changes so far, sorted by key, and then forgets them, except those that it returns. */
   async absorb(apply: (changes: readonly Change[]) => Promise<readonly Change[]>): Promise<void> {
     const old = [...this.#batches]
     if (old.length === 0) return
@@ -73,6 +74,5 @@ export class Amendments implements Amended {
 }
 
 function writeOf({ number, page }: Batch): KvWrite {
-  const key = amendmentKey(number)
-  return { key, value: sealValue(key, page) }
+  return { key: amendmentKey(number), value: page }
 }

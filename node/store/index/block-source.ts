@@ -4,17 +4,14 @@ import { toBinary } from '../base/coding.ts'
 import { decodePaced, entriesPaced, unlessCorrupt } from '../base/paced-reads.ts'
 import { corruption } from '../base/store-error.ts'
 import { decodeFacts } from '../records/block-facts.ts'
-import { checkedKv, sealValue } from '../records/checked-kv.ts'
-import { blockKey, factsKey } from '../records/keys.ts'
-import type { Kv } from '../records/kv.ts'
-import { lookupWrites } from './derived.ts'
-import type { BlockSource } from './ports.ts'
+import { sealValue } from '../records/checked-kv.ts'
+import { factsKey } from '../records/keys.ts'
+import { leafWrites } from './derived.ts'
+import type { BlockSource, IndexPlace } from './ports.ts'
 
-/** @param raw the Kv below the index and the checksums */
-export function blockSource(raw: Kv): BlockSource {
-  const kv = checkedKv(raw)
+export function blockSource({ records, blocks }: IndexPlace): BlockSource {
   const hash = async (height: number) => {
-    const facts = await unlessCorrupt(kv.get(factsKey(height)))
+    const facts = await unlessCorrupt(records.get(factsKey(height)))
     if (!facts) throw corruption('The facts of an applied block are corrupt or missing.', { height })
     return decodeFacts(height, facts).hash
   }
@@ -22,13 +19,13 @@ export function blockSource(raw: Kv): BlockSource {
     hash,
     async extend(part, paced) {
       const height = part.to + 1
-      const bytes = await unlessCorrupt(kv.get(blockKey(height)))
+      const bytes = await unlessCorrupt(blocks.get(height))
       const block = bytes && (await decodePaced(bytes, paced))
       if (!block || block.id !== (await hash(height))) {
         throw corruption('An applied block is corrupt or missing.', { height })
       }
       const entries = await entriesPaced(block, paced)
-      const writes = await paced(() => lookupWrites({ block, entries }))
+      const writes = await paced(() => leafWrites({ block, entries }).index)
       for (const { key, value } of writes) part.set(toBinary(key), toBinary(sealValue(key, value!)))
       part.to = height
     },

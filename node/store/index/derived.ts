@@ -15,7 +15,6 @@ import {
   INDEXED,
   type IndexedAttribute,
   indexKey,
-  isLookupKey,
   LISTED,
   leafKey,
   valueKey,
@@ -28,7 +27,13 @@ export interface AppliedBlock {
   readonly block: Block
   readonly entries: readonly Entry[]
   /** In place of the entries: their `leafWrites`, as another thread has derived them. */
-  readonly derived?: readonly KvWrite[]
+  readonly derived?: Derived
+}
+
+/** What follows from blocks, by the part that keeps it. */
+export interface Derived {
+  readonly records: KvWrite[]
+  readonly index: KvWrite[]
 }
 
 const ATTRIBUTES = Object.keys(INDEXED) as IndexedAttribute[]
@@ -40,44 +45,46 @@ export function factsOf(block: Block, root: Uint8Array): BlockFacts {
 }
 
 /** All records of a block except the tiles: facts, first index, leaf hashes, events, changes, attributes, values. */
-export function derivedWrites(applied: AppliedBlock, facts: BlockFacts): KvWrite[] {
+export function derivedWrites(applied: AppliedBlock, facts: BlockFacts): Derived {
   const { height, firstIndex } = facts
-  return [
+  const { records, index } = leafWrites(applied)
+  const own = [
     { key: factsKey(height), value: encodeFacts(facts) },
     { key: firstIndexKey(firstIndex), value: u64(height) },
-    ...leafWrites(applied),
   ]
+  return { records: [...own, ...records], index }
 }
 
-/** The records of a block in the large indexes. */
-export function lookupWrites(applied: AppliedBlock): KvWrite[] {
-  return leafWrites(applied).filter(({ key }) => isLookupKey(key))
-}
-
-export function leafWrites({ block, entries, derived }: AppliedBlock): readonly KvWrite[] {
+export function leafWrites({ block, entries, derived }: AppliedBlock): Derived {
   if (derived) return derived
   const { firstIndex } = block.seal
-  const writes: KvWrite[] = []
-  for (const [i, hash] of block.leafHashes.entries()) {
-    writes.push({ key: leafKey(hash), value: u64(firstIndex + i) })
-  }
+  const { records, index } = attributeWrites(entries, firstIndex)
+  for (const [i, hash] of block.leafHashes.entries())
+    index.push({ key: leafKey(hash), value: u64(firstIndex + i) })
   for (const [i, entry] of entries.entries()) {
-    const index = u64(firstIndex + i)
-    for (const hash of uniqueHashes(entry).slice(1)) writes.push({ key: leafKey(hash), value: index })
-    for (const name of entry.names) writes.push({ key: eventKey(name), value: index })
-    for (const hash of entry.hole?.names ?? []) writes.push({ key: eventHashKey(hash), value: index })
-    if (entry.change) writes.push({ key: changeKey(entry.change.sequence), value: index })
+    const value = u64(firstIndex + i)
+    for (const hash of uniqueHashes(entry).slice(1)) index.push({ key: leafKey(hash), value })
+    for (const name of entry.names) index.push({ key: eventKey(name), value })
+    for (const hash of entry.hole?.names ?? []) index.push({ key: eventHashKey(hash), value })
+    if (entry.change) records.push({ key: changeKey(entry.change.sequence), value })
   }
-  return [...writes, ...attributeWrites(entries, firstIndex)]
+  return { records, index }
 }
 
 /** The records by which entries are found by their attributes. Those of a pruned entry have gone with its content. */
-export function attributeWrites(entries: readonly Entry[], firstIndex: number): KvWrite[] {
-  return ATTRIBUTES.flatMap((attribute) => indexWrites(attribute, entries, firstIndex))
+export function attributeWrites(entries: readonly Entry[], firstIndex: number): Derived {
+  const into = { records: [], index: [] }
+  for (const attribute of ATTRIBUTES) addValues(into, attribute, entries, firstIndex)
+  return into
 }
 
-/** One record for each value that entries of the block have, and one in the list of values. */
-function indexWrites(attribute: IndexedAttribute, entries: readonly Entry[], firstIndex: number): KvWrite[] {
+/** One index record for each value that entries of the block have, and one record in the list of values. */
+function addValues(
+  into: Derived,
+  attribute: IndexedAttribute,
+  entries: readonly Entry[],
+  firstIndex: number,
+): void {
   const offsetsByValue = new Map<string, number[]>()
   for (const [offset, { claims }] of entries.entries()) {
     for (const claim of claims) {
@@ -89,10 +96,8 @@ function indexWrites(attribute: IndexedAttribute, entries: readonly Entry[], fir
     }
   }
   const listed = LISTED.find((each) => each === attribute)
-  const writes: KvWrite[] = []
   for (const [value, offsets] of offsetsByValue) {
-    writes.push({ key: indexKey(attribute, value, firstIndex), value: encodeOffsets(offsets) })
-    if (listed) writes.push({ key: valueKey(listed, value), value: u64(firstIndex) })
+    into.index.push({ key: indexKey(attribute, value, firstIndex), value: encodeOffsets(offsets) })
+    if (listed) into.records.push({ key: valueKey(listed, value), value: u64(firstIndex) })
   }
-  return writes
 }

@@ -1,10 +1,8 @@
-/** Writes index files: from memory, by merging others, and from the blocks. It decides which files to merge. */
-import { syncFolder } from '../../platform/durable-file.ts'
 import type { Paced } from '../../platform/paced.ts'
 import { IndexFile } from './index-file.ts'
 import { merge, pack } from './pages.ts'
 import { ALL_KEYS, MemoryPart, type Part } from './part.ts'
-import type { BlockSource, Change } from './ports.ts'
+import type { BlockSource, Change, IndexPlace } from './ports.ts'
 
 /** A merge must give a file this many times as large as its largest input, so a record is rewritten three times or so. */
 const GROWTH = 6
@@ -32,13 +30,11 @@ export function filesToMerge(parts: readonly Part[]): IndexFile[] | undefined {
 }
 
 export class FileBuilder {
-  readonly #directory: string
+  readonly #place: IndexPlace
   readonly #blocks: BlockSource
-  readonly #free: () => Promise<number>
 
-  constructor(directory: string, blocks: BlockSource, free: () => Promise<number>) {
-    this.#free = free
-    this.#directory = directory
+  constructor(place: IndexPlace, blocks: BlockSource) {
+    this.#place = place
     this.#blocks = blocks
   }
 
@@ -47,7 +43,7 @@ export class FileBuilder {
     const blockHash = await this.#blocks.hash(to)
     const rows = [...part.rows(ALL_KEYS)]
     const pages = merge([[pack(rows)]])
-    return IndexFile.write(this.#directory, { from, to, blockHash, records: rows.length, pages })
+    return IndexFile.write(this.#place, { from, to, blockHash, records: rows.length, pages })
   }
 
   /** One file with the records of the blocks from `from` on, until `to` or until it has `bytes` in memory. */
@@ -64,16 +60,16 @@ export class FileBuilder {
     changes: readonly Change[] = [],
   ): Promise<IndexFile | undefined> {
     const sum = (field: 'bytes' | 'records') => files.reduce((total, file) => total + file[field], 0)
-    if ((await this.#free()) < 2 * sum('bytes')) return undefined
+    if ((await this.#place.records.free()) < 2 * sum('bytes')) return undefined
     const { to, blockHash } = files.at(-1)!
     const pages = merge([...files.map((file) => file.pages()), [pack(changes)]])
     const file = { from: files[0]!.from, to, blockHash, records: sum('records'), pages }
-    return IndexFile.write(this.#directory, file, signal)
+    return IndexFile.write(this.#place, file, signal)
   }
 
   async remove(files: readonly IndexFile[]): Promise<void> {
     if (files.length === 0) return
     for (const file of files) await file.remove()
-    await syncFolder(this.#directory)
+    await this.#place.disk.syncDirectory(this.#place.directory)
   }
 }

@@ -1,8 +1,5 @@
-/** Finds the files of the index. Their names say which blocks they cover, so there is no manifest that could be lost. */
-import { readdir } from 'node:fs/promises'
-import { systemCode } from '../../platform/system-code.ts'
 import { CorruptFile } from '../base/corrupt-file.ts'
-import { heightsIn, IndexFile } from './index-file.ts'
+import { heightsIn, IndexFile, type Place } from './index-file.ts'
 import { Gap, type Part } from './part.ts'
 import type { BlockSource } from './ports.ts'
 
@@ -14,14 +11,12 @@ export interface DirectoryContent {
 }
 
 export async function readIndexDirectory(
-  directory: string,
+  place: Place,
   applied: number,
   blocks: Pick<BlockSource, 'hash'>,
 ): Promise<DirectoryContent> {
-  const names = await readdir(directory).catch((error: unknown): string[] => {
-    if (systemCode(error) === 'ENOENT') return []
-    throw error
-  })
+  const { disk, directory } = place
+  const names = (await disk.list(directory)) ?? []
   // A merged file is preferred to its inputs.
   const candidates = names
     .flatMap((name) => {
@@ -41,7 +36,7 @@ export async function readIndexDirectory(
       if (from < next) continue
       const hash = await blocks.hash(to).catch(() => undefined)
       try {
-        const file = new IndexFile(directory, name)
+        const file = new IndexFile(place, name)
         if (hash !== undefined && hash !== file.blockHash) {
           file.close()
           throw new CorruptFile(directory, name, 'belongs to another chain')

@@ -11,15 +11,15 @@
  * Directory and filter are verified when the file is opened, and stay in memory. A page is verified at each read, by its
  * checksum and by the range of keys that the directory gives it.
  */
+
 import { randomBytes } from 'node:crypto'
-import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
-import { open, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
-import { draftOf, makeFolder, syncFolder } from '../../platform/durable-file.ts'
+import { draftOf } from '../../platform/durable-file.ts'
 import { systemCode } from '../../platform/system-code.ts'
 import { type Binary, firstWhere, type Row, type Span } from '../base/coding.ts'
 import { CorruptFile } from '../base/corrupt-file.ts'
+import { type Disk, type OpenFile, writeSynced } from '../base/disk.ts'
 import { addTo, emptyFilter, hashOf, type KeyHash, mayContain } from './filter.ts'
 import { endOfKey, endOfRecord, HEADER_BYTES, keyAt, seek, valueAt } from './pages.ts'
 import type { Heights, Part } from './part.ts'
@@ -39,6 +39,8 @@ export function heightsIn(name: string): Heights | undefined {
   return from === undefined ? undefined : { from: Number(from), to: Number(to) }
 }
 
+export type Place = { readonly disk: Disk; readonly directory: string }
+
 export interface NewFile extends Heights {
   /** Of the last block, in hex. It ties the file to one chain. */
   readonly blockHash: string
@@ -55,20 +57,21 @@ export class IndexFile implements Part {
   readonly bytes: number
   readonly blockHash: string
   problem: CorruptFile | undefined
+  readonly #disk: Disk
   readonly #directory: string
   readonly #pageCount: number
   readonly #slots: Buffer
   readonly #filter: Buffer
-  /** Keeps the file readable if somebody deletes it. */
-  #descriptor: number | undefined
+  #file: OpenFile | undefined
 
   /** Throws CorruptFile, or an error of the system. */
-  constructor(directory: string, name: string) {
+  constructor({ disk, directory }: Place, name: string) {
+    this.#disk = disk
     this.#directory = directory
     this.name = name
-    this.#descriptor = openSync(join(directory, name), 'r')
+    this.#file = disk.open(join(directory, name))
     try {
-      this.bytes = fstatSync(this.#descriptor).size
+      this.bytes = this.#file.stat().size
       const tail = this.#readTail()
       const footer = tail.subarray(-FOOTER_BYTES)
       const field = (position: number) => footer.readUIntBE(position * NUMBER_BYTES, NUMBER_BYTES)
@@ -87,27 +90,19 @@ export class IndexFile implements Part {
   }
 
   /** The file and its name are on the disk when this resolves. If it fails, no file is left. */
-  static async write(directory: string, file: NewFile, signal?: AbortSignal): Promise<IndexFile> {
+  static async write(place: Place, file: NewFile, signal?: AbortSignal): Promise<IndexFile> {
+    const { disk, directory } = place
     const name = `${file.from}-${file.to}-${randomBytes(4).toString('hex')}.idx`
     const path = join(directory, name)
     const draft = draftOf(path)
-    await makeFolder(directory, 0o755)
+    await disk.makeDirectory(directory)
     try {
-      const handle = await open(draft, 'wx')
-      try {
-        for (const bytes of encode(file)) {
-          signal?.throwIfAborted()
-          await handle.writeFile(bytes)
-        }
-        await handle.sync()
-      } finally {
-        await handle.close()
-      }
-      await rename(draft, path)
-      await syncFolder(directory)
-      return new IndexFile(directory, name)
+      await writeSynced(disk, draft, encode(file, signal))
+      await disk.rename(draft, path)
+      await disk.syncDirectory(directory)
+      return new IndexFile(place, name)
     } catch (error) {
-      for (const left of [draft, path]) await rm(left, { force: true })
+      for (const left of [draft, path]) await disk.remove(left)
       throw error
     }
   }
@@ -142,8 +137,8 @@ export class IndexFile implements Part {
 
   /** Verifies every byte on the disk, and yields the bytes of each step. Ends early if the file is closed meanwhile. */
   *verify(): Generator<number> {
-    if (this.#descriptor === undefined) return
-    const { nlink, size } = fstatSync(this.#descriptor)
+    if (this.#file === undefined) return
+    const { nlink, size } = this.#file.stat()
     if (nlink === 0) throw this.#corrupt('is missing')
     if (size !== this.bytes) throw this.#corrupt(`has ${size} bytes instead of ${this.bytes}`)
     yield this.#readTail().length
@@ -151,20 +146,20 @@ export class IndexFile implements Part {
   }
 
   close(): void {
-    if (this.#descriptor !== undefined) closeSync(this.#descriptor)
-    this.#descriptor = undefined
+    this.#file?.close()
+    this.#file = undefined
   }
 
-  /** Call `syncFolder` afterwards. */
+  /** Call `syncDirectory` afterwards. */
   async remove(): Promise<void> {
     this.close()
-    await rm(join(this.#directory, this.name), { force: true })
+    await this.#disk.remove(join(this.#directory, this.name))
   }
 
   /** All steps share one buffer. A merge seldom triggers the garbage collector, so separate ones would pile up. */
   *#steps(): Generator<Buffer[]> {
     const step = Buffer.allocUnsafe(Math.min(this.bytes, 2 * STEP_BYTES))
-    for (let next = 0; next < this.#pageCount && this.#descriptor !== undefined; ) {
+    for (let next = 0; next < this.#pageCount && this.#file !== undefined; ) {
       const [first, start] = [next, this.#startOf(next)]
       while (next < this.#pageCount && this.#startOf(next) - start < STEP_BYTES) next++
       const bytes = this.#read(start, this.#startOf(next), step)
@@ -221,7 +216,7 @@ export class IndexFile implements Part {
     const bytes = into?.subarray(0, end - start) ?? Buffer.allocUnsafe(end - start)
     let length: number
     try {
-      length = readSync(this.#descriptor!, bytes, 0, bytes.length, start)
+      length = this.#file!.read(bytes, start)
     } catch (error) {
       if (systemCode(error) !== 'EIO') throw error
       throw this.#corrupt(`has an unreadable sector after byte ${start}`)
@@ -238,7 +233,7 @@ export class IndexFile implements Part {
 }
 
 /** The bytes of a file, in steps. Each is valid only until the next one is requested. */
-function* encode({ from, to, blockHash, records, pages }: NewFile): Generator<Buffer> {
+function* encode({ from, to, blockHash, records, pages }: NewFile, signal?: AbortSignal): Generator<Buffer> {
   const filter = emptyFilter(records)
   const step = Buffer.allocUnsafe(2 * STEP_BYTES)
   const slots: Buffer[] = []
@@ -255,11 +250,13 @@ function* encode({ from, to, blockHash, records, pages }: NewFile): Generator<Bu
     page.copy(slot, NUMBER_BYTES + 1, HEADER_BYTES, endOfKey(page, 0))
     stepSlots.push(slot)
     if (size < STEP_BYTES) continue
+    signal?.throwIfAborted()
     yield step.subarray(0, size)
     slots.push(Buffer.concat(stepSlots))
     stepSlots = []
     size = 0
   }
+  signal?.throwIfAborted()
   yield step.subarray(0, size)
   const footer = Buffer.alloc(FOOTER_BYTES)
   for (const [i, field] of [from, to, count, pageCount, offset].entries()) {

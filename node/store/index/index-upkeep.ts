@@ -1,13 +1,15 @@
 /** The background work on the files of the index, one job at a time: rebuilding, merging, and applying amendments. */
 
+import type { Clock } from '../../platform/clock.ts'
 import { inSlices } from '../../platform/paced.ts'
 import { CorruptFile } from '../base/corrupt-file.ts'
+import type { Amendments } from './amendments.ts'
 import { type FileBuilder, filesToMerge } from './file-builder.ts'
 import { closeAll, filesAmong } from './index-directory.ts'
 import { IndexFile } from './index-file.ts'
 import { hashOfKey, type IndexView } from './index-view.ts'
 import { Gap, type Heights, type Part, UNWRITTEN_BUFFERS_MAX } from './part.ts'
-import type { Amended, Change } from './ports.ts'
+import type { Change } from './ports.ts'
 
 /** What an operator should know. Rebuilding the newest records after a crash is normal, and is reported only if it fails. */
 export type IndexEvent =
@@ -16,8 +18,9 @@ export type IndexEvent =
   | { readonly kind: 'failed'; readonly error: unknown }
 
 export interface UpkeepPorts {
+  readonly clock: Clock
   readonly view: IndexView
-  readonly amendments: Amended
+  readonly amendments: Amendments
   readonly builder: FileBuilder
   /** The size of the records that a rebuild collects in memory. */
   readonly bufferBytes: number
@@ -43,7 +46,7 @@ export class IndexUpkeep {
   #running: Promise<void> | undefined
   #isDue = false
   #absorbs = false
-  #retry: NodeJS.Timeout | undefined
+  #cancelRetry = () => {}
 
   constructor(ports: UpkeepPorts) {
     this.#ports = ports
@@ -75,7 +78,7 @@ export class IndexUpkeep {
     this.#stop.abort()
     this.#interrupt.abort()
     await this.#running
-    clearTimeout(this.#retry)
+    this.#cancelRetry()
     for (const files of this.#replacements.values()) closeAll(files)
   }
 
@@ -89,8 +92,8 @@ export class IndexUpkeep {
         if (this.#stop.signal.aborted) return
         onRebuilt(error)
         onEvent({ kind: 'failed', error })
-        clearTimeout(this.#retry)
-        this.#retry = setTimeout(() => this.run(), RETRY_MS).unref()
+        this.#cancelRetry()
+        this.#cancelRetry = this.#ports.clock.after(RETRY_MS, () => this.run())
       }
     }
     if (this.#stop.signal.aborted) return
@@ -127,7 +130,7 @@ export class IndexUpkeep {
       onEvent({ kind: 'corrupt', from, to, problem: part.problem!.message })
     }
     reportLoss()
-    const paced = inSlices(signal)
+    const paced = inSlices(signal, this.#ports.clock)
     try {
       for (let next = (files.at(-1)?.to ?? from - 1) + 1; next <= to; next = files.at(-1)!.to + 1) {
         files.push(await builder.fromBlocks(next, to, bufferBytes, paced))
@@ -152,7 +155,7 @@ export class IndexUpkeep {
 
   /** Rewrites the files that have the changed keys. Returns the changes that no file could take. */
   async #amend(changes: readonly Change[], signal: AbortSignal): Promise<Change[]> {
-    const paced = inSlices(signal)
+    const paced = inSlices(signal, this.#ports.clock)
     const { parts } = this.#ports.view
     const byFile = new Map(filesAmong(parts).map((file): [IndexFile, Change[]] => [file, []]))
     const left = new Set<Change>()

@@ -1,9 +1,10 @@
 /** Finds the present version of index records. Reads throw CorruptFile if a part that may have the record is unreadable. */
+
 import type { Binary, Span } from '../base/coding.ts'
-import { type Page, pageOf, type RecordReader } from '../records/leveldb/layers.ts'
+import { type Page, pageOf, type RecordReader } from '../base/coding.ts'
+import type { Amendments } from './amendments.ts'
 import { hashOf, type KeyHash } from './filter.ts'
 import type { Part } from './part.ts'
-import type { Amended } from './ports.ts'
 
 const scratch = Buffer.alloc(64)
 
@@ -16,9 +17,9 @@ export function hashOfKey(key: Binary): KeyHash {
 export class IndexView implements RecordReader {
   /** In the order of their blocks. */
   parts: readonly Part[]
-  readonly #amendments: Amended
+  readonly #amendments: Amendments
 
-  constructor(parts: readonly Part[], amendments: Amended) {
+  constructor(parts: readonly Part[], amendments: Amendments) {
     this.parts = parts
     this.#amendments = amendments
   }

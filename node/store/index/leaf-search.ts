@@ -5,8 +5,8 @@
  * entry has ends the search at once. If an attribute may have one of several values, their runs count as one.
  */
 import { fromU64 } from '../../../src/bytes.ts'
-import { type IndexedAttribute, indexKey } from '../records/keys.ts'
-import type { Kv } from '../records/kv.ts'
+import type { IndexedAttribute } from '../records/keys.ts'
+import type { Index } from './index.ts'
 import { decodeOffsets } from './index-record.ts'
 
 /** What to search, and how. At least one attribute, each with the values that it may have. */
@@ -35,10 +35,10 @@ export interface SearchStep {
   readonly byIndex: boolean
 }
 
-export async function* searchLeaves(kv: Kv, search: LeafSearch): AsyncGenerator<SearchStep> {
+export async function* searchLeaves(index: Index, search: LeafSearch): AsyncGenerator<SearchStep> {
   const { attributes, firstIndex, from, to, reverse } = search
   const runs = attributes.map(
-    ([attribute, values]) => new Runs(values.map((value) => new Run(kv, search, attribute, value))),
+    ([attribute, values]) => new Runs(values.map((value) => new Run(index, search, attribute, value))),
   )
   const [leader, ...others] = runs
   let target = reverse ? to - 1 : firstIndex
@@ -64,7 +64,7 @@ export async function* searchLeaves(kv: Kv, search: LeafSearch): AsyncGenerator<
         const shared = new Set(found.offsets)
         offsets = offsets.filter((offset) => shared.has(offset))
       }
-      const leaves = offsets.map((offset) => block + offset).filter((index) => index >= from && index < to)
+      const leaves = offsets.map((offset) => block + offset).filter((leaf) => leaf >= from && leaf < to)
       yield { leaves: reverse ? leaves.reverse() : leaves, covered, byIndex: true }
       if (reverse) covered = block
     }
@@ -118,16 +118,14 @@ function merged(some: readonly number[], others: readonly number[]): number[] {
 
 /** The index records of one value. */
 class Run {
-  readonly #kv: Kv
   readonly #search: LeafSearch
-  readonly #keyOf: (firstIndex: number) => Uint8Array
+  readonly #read: (from: number, to: number) => ReturnType<Index['blocksWith']>
   #records: AsyncIterator<readonly [Uint8Array, Uint8Array]> | undefined
   #current: RunRecord | undefined
 
-  constructor(kv: Kv, search: LeafSearch, attribute: IndexedAttribute, value: string) {
-    this.#kv = kv
+  constructor(index: Index, search: LeafSearch, attribute: IndexedAttribute, value: string) {
     this.#search = search
-    this.#keyOf = (firstIndex) => indexKey(attribute, value, firstIndex)
+    this.#read = (from, to) => index.blocksWith(attribute, value, { from, to, reverse: search.reverse })
   }
 
   /** The record that `seek` found; undefined if there are no more. */
@@ -160,8 +158,7 @@ class Run {
     await this.close()
     const { firstIndex, to, reverse, onRead } = this.#search
     const [from, end] = reverse ? [firstIndex, target + 1] : [target, to]
-    const range = { from: this.#keyOf(from), to: this.#keyOf(end), reverse }
-    this.#records = this.#kv.range(range)[Symbol.asyncIterator]()
+    this.#records = this.#read(from, end)[Symbol.asyncIterator]()
     onRead(SEEK_COST)
     await this.#step()
   }

@@ -2,21 +2,26 @@
  * The index of an open store. The records of the newest blocks are in memory, and all others in files. Nothing here needs
  * a write-ahead log: whatever is missing or corrupt is derived from the blocks again.
  */
-import { rm } from 'node:fs/promises'
+
 import { join } from 'node:path'
 import { Notices } from '../../platform/notices.ts'
 import { SerialQueue } from '../../platform/serial-queue.ts'
+import type { RecordReader } from '../base/coding.ts'
 import { CorruptFile } from '../base/corrupt-file.ts'
 import { ioError, StoreError } from '../base/store-error.ts'
-import type { RecordReader } from '../records/leveldb/layers.ts'
-import type { Amendments } from './amendments.ts'
+import { type CheckedReads, checkedReads } from '../records/checked-kv.ts'
+import { META } from '../records/keys.ts'
+import { readsOf } from '../records/level-reads.ts'
+import { readApplied } from '../records/meta.ts'
+import { Amendments } from './amendments.ts'
+import { blockSource } from './block-source.ts'
 import { FileBuilder } from './file-builder.ts'
 import { closeAll, filesAmong, readIndexDirectory } from './index-directory.ts'
 import { IndexFile } from './index-file.ts'
 import { type IndexEvent, IndexUpkeep } from './index-upkeep.ts'
 import { IndexView } from './index-view.ts'
 import { MemoryPart, type Part } from './part.ts'
-import type { BlockSource, Change } from './ports.ts'
+import type { BlockSource, Change, IndexPlace } from './ports.ts'
 
 /** About 32,000 records. */
 export const BUFFER_BYTES = 2.5 * 1024 * 1024
@@ -25,19 +30,15 @@ const BLOCK_BYTES_MAX = 16 * 1024 * 1024
 /** With this many buffers in memory, further blocks wait for a file to be written. */
 const BUFFERS_MAX = 4
 
-export interface IndexPorts {
-  readonly directory: string
-  readonly blocks: BlockSource
-  readonly amendments: Amendments
-  readonly bufferBytes: number
-  readonly free: () => Promise<number>
-}
-
 export class LiveIndex {
   /** How long a read waits for a rebuild before it fails with StoreError `store-failed`. By default there is no limit. */
   waitMs: number | undefined
   onProgress: (height: number) => void = () => {}
-  readonly #ports: IndexPorts
+  readonly amendments: Amendments
+  readonly stored: CheckedReads
+  readonly #place: IndexPlace
+  readonly #blocks: BlockSource
+  readonly #bufferBytes: number
   readonly #view: IndexView
   readonly #builder: FileBuilder
   readonly #flushes = new SerialQueue()
@@ -50,13 +51,17 @@ export class LiveIndex {
   #isClosed = false
   readonly #events = new Notices<IndexEvent>()
 
-  private constructor(ports: IndexPorts, parts: readonly Part[], applied: number) {
-    this.#ports = ports
-    this.#newest = new MemoryPart(applied + 1)
-    this.#view = new IndexView([...parts, this.#newest], ports.amendments)
-    this.#builder = new FileBuilder(ports.directory, ports.blocks, ports.free)
+  private constructor(place: IndexPlace, amendments: Amendments, parts: Part[], bufferBytes: number) {
+    this.#place = place
+    this.#blocks = blockSource(place)
+    this.#bufferBytes = bufferBytes
+    this.amendments = amendments
+    this.stored = checkedReads(readsOf((read) => this.#read(read), false, place.disk.quickReads))
+    this.#newest = new MemoryPart((parts.at(-1)?.to ?? -1) + 1)
+    this.#view = new IndexView([...parts, this.#newest], amendments)
+    this.#builder = new FileBuilder(place, this.#blocks)
     this.#upkeep = new IndexUpkeep({
-      ...ports,
+      ...{ clock: place.clock, amendments, bufferBytes },
       view: this.#view,
       builder: this.#builder,
       onEvent: (event) => this.#report(event),
@@ -66,14 +71,18 @@ export class LiveIndex {
   }
 
   /** Reads only the directory and the filter of each file. What is missing is rebuilt in the background. */
-  static async open(ports: IndexPorts, applied: number): Promise<LiveIndex> {
-    const { directory, blocks, amendments } = ports
-    await amendments.load()
-    const { parts, unused } = await readIndexDirectory(directory, applied, blocks)
-    for (const name of unused) await rm(join(directory, name), { force: true })
-    const index = new LiveIndex(ports, parts, applied)
-    void index.#upkeep.run()
-    return index
+  static async open(place: IndexPlace, bufferBytes = BUFFER_BYTES): Promise<LiveIndex> {
+    const amendments = new Amendments(place.records)
+    try {
+      await amendments.load()
+      const { parts, unused } = await readIndexDirectory(place, await appliedIn(place), blockSource(place))
+      for (const name of unused) await place.disk.remove(join(place.directory, name))
+      const index = new LiveIndex(place, amendments, parts, bufferBytes)
+      void index.#upkeep.run()
+      return index
+    } catch (error) {
+      throw ioError(error)
+    }
   }
 
   /** The blocks above this height are read again after a crash. */
@@ -86,15 +95,15 @@ export class LiveIndex {
   }
 
   /** If `read` needs a part that is corrupt or missing, it is repeated after the rebuild. Throws StoreError. */
-  read<T>(read: (view: RecordReader) => T, deadline?: AbortSignal): T | Promise<T> {
+  #read<T>(read: (view: RecordReader) => T, deadlineMs?: number): T | Promise<T> {
     if (this.#isClosed)
-      throw new StoreError('store-failed', `The index in ${this.#ports.directory} is closed.`)
+      throw new StoreError('store-failed', `The index in ${this.#place.directory} is closed.`)
     try {
       return read(this.#view)
     } catch (error) {
       if (!(error instanceof CorruptFile)) throw ioError(error)
-      const until = deadline ?? (this.waitMs === undefined ? undefined : AbortSignal.timeout(this.waitMs))
-      return this.#rebuilt(error, until).then(() => this.read(read, until))
+      const until = deadlineMs ?? (this.waitMs && this.#place.clock.elapsed() + this.waitMs)
+      return this.#rebuilt(error, until).then(() => this.#read(read, until))
     }
   }
 
@@ -121,14 +130,15 @@ export class LiveIndex {
     const part = this.#newest
     for (const { key, value } of records) part.set(key, value)
     part.to = Math.max(part.to, height)
-    if (part.bytes < this.#ports.bufferBytes && this.#blockBytes < BLOCK_BYTES_MAX) return
+    if (part.bytes < this.#bufferBytes && this.#blockBytes < BLOCK_BYTES_MAX) return
     this.flush().catch((error: unknown) => this.#report({ kind: 'failed', error }))
   }
 
   /** Call this after a failed write, which may have applied blocks or added amendments all the same. */
-  async recover(applied: number): Promise<void> {
-    await this.#ports.amendments.load()
-    while (this.#newest.to < applied) await this.#ports.blocks.extend(this.#newest, async (work) => work())
+  async recover(): Promise<void> {
+    const applied = await appliedIn(this.#place)
+    await this.amendments.load()
+    while (this.#newest.to < applied) await this.#blocks.extend(this.#newest, async (work) => work())
   }
 
   /** Writes the records in memory to files. Throws StoreError. */
@@ -188,18 +198,18 @@ export class LiveIndex {
   }
 
   /** Settles when the next rebuild ends. */
-  #rebuilt(problem: CorruptFile, deadline?: AbortSignal): Promise<void> {
+  #rebuilt(problem: CorruptFile, deadlineMs?: number): Promise<void> {
+    const { clock } = this.#place
     return new Promise((resolve, reject) => {
       const end = (error?: unknown) => {
         this.#waiting.delete(end)
-        deadline?.removeEventListener('abort', expire)
+        cancel?.()
         if (error === undefined) return resolve()
         this.#needed.add(problem)
         reject(unavailable(problem, error))
       }
-      const expire = () => end(problem)
-      if (deadline?.aborted) return expire()
-      deadline?.addEventListener('abort', expire)
+      const leftMs = deadlineMs === undefined ? undefined : Math.max(0, deadlineMs - clock.elapsed())
+      const cancel = leftMs === undefined ? undefined : clock.after(leftMs, () => end(problem))
       this.#waiting.add(end)
       void this.#upkeep.run()
     })
@@ -213,6 +223,12 @@ export class LiveIndex {
     // A failure repeats, so it need not be kept.
     if (this.#events.isWatched || event.kind !== 'failed') this.#events.add(event)
   }
+}
+
+/** -1 for a new store. */
+async function appliedIn({ records }: IndexPlace): Promise<number> {
+  const record = await records.get(META.applied)
+  return record ? readApplied(record) : -1
 }
 
 /** Not `store-damaged`, which would stop the node. With this code it steps down until the store can be reopened. */

@@ -1,8 +1,28 @@
 /** What the index needs of its store. */
+import type { Clock } from '../../platform/clock.ts'
 import type { Paced } from '../../platform/paced.ts'
 import type { Row } from '../base/coding.ts'
-import type { RecentWrites } from '../base/recent-writes.ts'
+import type { Disk } from '../base/disk.ts'
+import type { Blocks } from '../blocks/blocks.ts'
+import type { Records } from '../records/checked-kv.ts'
+import type { KvWrite } from '../records/kv.ts'
 import type { MemoryPart } from './part.ts'
+
+/** Where an index is, and what it is derived from. */
+export interface IndexPlace {
+  readonly disk: Disk
+  readonly directory: string
+  readonly clock: Clock
+  readonly records: Records
+  readonly blocks: Pick<Blocks, 'get'>
+}
+
+/** The index's share of a batch. */
+export interface Staged {
+  readonly records: readonly KvWrite[]
+  /** Call this when the batch is written. */
+  adopt(): void
+}
 
 export interface BlockSource {
   /** The hash of an applied block, in hex. */
@@ -16,12 +36,3 @@ export interface BlockSource {
 
 /** Without a value, it deletes the record. */
 export type Change = Pick<Row, 'key' | 'value'>
-
-/** Changes to the records of blocks that were applied earlier. They override the files. */
-export interface Amended {
-  readonly rows: Pick<RecentWrites, 'find' | 'rows'>
-  /** The size of those that have been added since the last `absorb`. */
-  readonly newBytes: number
-  /** Gives `apply` all changes so far, sorted by key, and then forgets them, except those that it returns. */
-  absorb(apply: (changes: readonly Change[]) => Promise<readonly Change[]>): Promise<void>
-}

@@ -6,6 +6,5 @@ export { cursorKey, META, OUTBOX, outboxKey, STORE_VERSION_OF_PLAIN_RAFT } from 
 export type { Kv, KvWrite } from './kv.ts'
 export { inspectLevel, type LevelOptions, openLevel } from './level.ts'
 export { hasStore } from './level-files.ts'
-export { checkVersion, layoutOf, refuseUnknown } from './meta.ts'
-export { siftValue } from './sift.ts'
+export { checkVersion, refuseUnknown } from './meta.ts'
 export { upgradeWrites } from './upgrade.ts'

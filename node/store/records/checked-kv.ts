@@ -1,55 +1,77 @@
 /**
- * A Kv that detects when the one below returns other bytes than were written. The CRC-32 of key ‖ value follows every
- * value, so it detects flipped bits, a shortened value, and a value under the wrong key. The checksum protects against
- * failing disks; signatures protect against attackers.
+ * The records of a store: small state in LevelDB. The CRC-32 of key ‖ value follows every value, so a read detects flipped
+ * bits, a shortened value, and a value under the wrong key. The checksum protects against failing disks; signatures protect
+ * against attackers.
  */
 import { crc32 } from 'node:zlib'
 import { toHex } from '../../../src/bytes.ts'
 import { crc32 as shortCrc32 } from '../../../src/crc.ts'
 import { corruption, type StoreError } from '../base/store-error.ts'
-import { isLookupKey } from './keys.ts'
-import type { Kv, KvWrite } from './kv.ts'
+import type { Kv, KvRange, KvWrite, Reads } from './kv.ts'
 
 export const CHECKSUM_BYTES = 4
 /** With its checksum, such a value stays in V8's heap. */
 const SHORT_VALUE_BYTES_MAX = 60
 
+/** Reads throw StoreError `store-damaged` for a value with a wrong checksum. */
+export interface CheckedReads extends Reads {
+  /** Includes the keys of corrupt values. */
+  keys(range: KvRange): AsyncIterable<Uint8Array>
+}
+
+export interface Records extends Kv, CheckedReads {
+  /** The values as they are stored, with their checksums. */
+  readonly unchecked: Kv
+  /** While it is set, every write fails with this error. */
+  refusal?: StoreError | undefined
+}
+
 /** Close and reopen `raw` through the result. */
-export function checkedKv(raw: Kv): Kv {
-  return {
-    async get(key) {
-      return openIfThere(key, await raw.get(key))
-    },
-    async getMany(keys) {
-      const values = await raw.getMany(keys)
-      return values.map((value, i) => openIfThere(keys[i]!, value))
-    },
-    async getPiece(key, place) {
-      const found = await (raw.getPiece ? raw.getPiece(key, place) : raw.get(key))
-      return found instanceof Uint8Array ? openValue(key, found) : found
-    },
-    async findFirst(keys) {
-      const found = await raw.findFirst(keys)
-      return found && [found[0], openValue(keys[found[0]]!, found[1])]
-    },
-    hasMany: (keys) => raw.hasMany(keys),
-    write: (batch, sync) => raw.write(sealBatch(batch), sync),
-    async *range(range) {
-      for await (const [key, value] of raw.range(range)) yield [key, openValue(key, value)]
-    },
-    ...(raw.pieceSizes && { pieceSizes: (key) => raw.pieceSizes!(key) }),
+export function checkedKv(raw: Kv): Records {
+  const records: Records = {
+    ...checkedReads(raw),
+    unchecked: raw,
+    write: (batch, sync) =>
+      records.refusal ? Promise.reject(records.refusal) : raw.write(sealBatch(batch), sync),
     ...(raw.compact && { compact: (range) => raw.compact!(range) }),
     ...(raw.verifyFiles && { verifyFiles: () => raw.verifyFiles!() }),
     free: () => raw.free(),
     reopen: () => raw.reopen(),
     close: () => raw.close(),
   }
+  return records
+}
+
+export function checkedReads(raw: Reads): CheckedReads {
+  return {
+    async get(key) {
+      const stored = await raw.get(key)
+      return stored && openValue(key, stored)
+    },
+    getMany: async (keys) =>
+      (await raw.getMany(keys)).map((stored, i) => stored && openValue(keys[i]!, stored)),
+    async findFirst(keys) {
+      const found = await raw.findFirst(keys)
+      return found && [found[0], openValue(keys[found[0]]!, found[1])]
+    },
+    hasMany: (keys) => raw.hasMany(keys),
+    async *range(range) {
+      for await (const [key, value] of raw.range(range)) yield [key, openValue(key, value)]
+    },
+    async *keys(range) {
+      for await (const [key] of raw.range(range)) yield key
+    },
+  }
 }
 
 /** The bytes on the disk for `value` under `key`. */
 export function sealValue(key: Uint8Array, value: Uint8Array): Uint8Array {
-  const [sealed] = sealBatch([{ key, value }])
-  return sealed!.value!
+  if (value.length > SHORT_VALUE_BYTES_MAX) return sealBatch([{ key, value }])[0]!.value!
+  const sealed = new Uint8Array(value.length + CHECKSUM_BYTES)
+  sealed.set(value)
+  const sum = shortCrc32(value, shortCrc32(key))
+  for (let i = 0; i < CHECKSUM_BYTES; i++) sealed[value.length + i] = sum >>> (24 - 8 * i)
+  return sealed
 }
 
 /**
@@ -58,15 +80,11 @@ export function sealValue(key: Uint8Array, value: Uint8Array): Uint8Array {
  */
 function sealBatch(batch: readonly KvWrite[]): KvWrite[] {
   let size = 0
-  for (const { key, value } of batch) {
-    if (isShortLookup(key, value)) continue
-    size += key.length + (value === undefined ? 0 : value.length + CHECKSUM_BYTES)
-  }
+  for (const { key, value } of batch) size += key.length + (value ? value.length + CHECKSUM_BYTES : 0)
   const bytes = new Uint8Array(Buffer.allocUnsafeSlow(size).buffer)
   const view = new DataView(bytes.buffer)
   let at = 0
   return batch.map(({ key, value }) => {
-    if (isShortLookup(key, value)) return { key, value: sealShort(key, value!) }
     const start = at
     bytes.set(key, start)
     const middle = start + key.length
@@ -80,19 +98,6 @@ function sealBatch(batch: readonly KvWrite[]): KvWrite[] {
   })
 }
 
-/** Most writes are such records. They go to the index, not to LevelDB. */
-function isShortLookup(key: Uint8Array, value: Uint8Array | undefined): boolean {
-  return value !== undefined && value.length <= SHORT_VALUE_BYTES_MAX && isLookupKey(key)
-}
-
-function sealShort(key: Uint8Array, value: Uint8Array): Uint8Array {
-  const sealed = new Uint8Array(value.length + CHECKSUM_BYTES)
-  sealed.set(value)
-  const sum = shortCrc32(value, shortCrc32(key))
-  for (let i = 0; i < CHECKSUM_BYTES; i++) sealed[value.length + i] = sum >>> (24 - 8 * i)
-  return sealed
-}
-
 /** The value in `stored`. Throws StoreError `store-damaged` unless it was written under this key. */
 export function openValue(key: Uint8Array, stored: Uint8Array): Uint8Array {
   const end = stored.length - CHECKSUM_BYTES
@@ -101,10 +106,6 @@ export function openValue(key: Uint8Array, stored: Uint8Array): Uint8Array {
   const expected = new DataView(stored.buffer, stored.byteOffset + end).getUint32(0)
   if (checksum(key, value) !== expected) throw badValue(key)
   return value
-}
-
-function openIfThere(key: Uint8Array, stored: Uint8Array | undefined): Uint8Array | undefined {
-  return stored && openValue(key, stored)
 }
 
 function checksum(key: Uint8Array, value: Uint8Array): number {

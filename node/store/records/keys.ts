@@ -22,7 +22,7 @@
  * | X | sequence u64 | changes to index records that the index files do not have yet: amendments.ts |
  * | Z | a kind, and a height u64 or a path | the state and the segments of the archive: catalog.ts. A block that is only there has no record under B |
  *
- * From layout 6 on, the large indexes (L, E, S, Y and J) are not in LevelDB, but in files of their own: indexed-kv.ts.
+ * From layout 6 on, the large indexes (L, E, S, Y and J) are not in LevelDB, but in files of their own: index/index.ts.
  */
 import { hash } from 'node:crypto'
 import { concat, u64, utf8 } from '../../../src/bytes.ts'
@@ -74,7 +74,6 @@ export const META = {
 } as const
 
 export const blockKey = (height: number) => key('B', u64(height))
-export const isBlockKey = (bytes: Uint8Array) => bytes.length === 9 && bytes[0] === 'B'.charCodeAt(0)
 export const factsKey = (height: number) => key('H', u64(height))
 export const firstIndexKey = (index: number) => key('I', u64(index))
 export const leafKey = (hash: Uint8Array) => key('L', hash)
@@ -124,27 +123,12 @@ export const valuesFrom = (attribute: ListedAttribute, start: string) => {
 export const BLOCKS_DIRECTORY = 'blocks'
 export const INDEX_DIRECTORY = 'index'
 
-/** The large indexes: the length of their keys, by first byte. */
-const LOOKUP_KEY_BYTES = new Map(
-  Object.entries({ E: 33, J: 25, L: 33, S: 25, Y: 25 }).map(([letter, bytes]) => [
-    letter.charCodeAt(0),
-    bytes,
-  ]),
-)
-/** The range of each large index. */
-export const LOOKUPS = [...LOOKUP_KEY_BYTES.keys()].map((byte) => ({
-  from: Uint8Array.of(byte),
-  to: Uint8Array.of(byte + 1),
+/** The first bytes of the large indexes, and the range of each. */
+export const LOOKUP_BYTES = [...'EJLSY']
+export const LOOKUPS = LOOKUP_BYTES.map((byte) => ({
+  from: utf8(byte),
+  to: Uint8Array.of(byte.charCodeAt(0) + 1),
 }))
-
-export function isLookupKey(bytes: Uint8Array): boolean {
-  return LOOKUP_KEY_BYTES.get(bytes[0]!) === bytes.length
-}
-
-/** Whether a range lies within one of the large indexes. */
-export function isLookupRange({ from, to }: { readonly from: Uint8Array; readonly to: Uint8Array }): boolean {
-  return LOOKUP_KEY_BYTES.has(from[0]!) && (to[0] === from[0] || (to.length === 1 && to[0] === from[0]! + 1))
-}
 
 export const amendmentKey = (sequence: number) => key('X', u64(sequence))
 export const AMENDMENTS = { from: utf8('X'), to: utf8('Y') }

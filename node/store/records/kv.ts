@@ -1,4 +1,4 @@
-/** The key-value store below the ledger: ordered keys, atomic batches, and durable writes. */
+/** What LevelDB provides: ordered keys, atomic batches, and durable writes. */
 
 export interface KvWrite {
   readonly key: Uint8Array
@@ -15,23 +15,11 @@ export interface KvRange {
   readonly limit?: number
 }
 
-/** What a block has at one place: the length and the bytes of a leaf, or a tombstone. Its checksum was right. */
-export interface BlockPiece {
-  readonly bytes: Uint8Array
-  readonly blockHash: Uint8Array
-}
-
 export interface Kv {
   /** May resolve in the same turn of the event loop (quick-reads.ts). */
   get(key: Uint8Array): Promise<Uint8Array | undefined>
   /** No snapshot: a batch that is written meanwhile may show in some of the values only. */
   getMany(keys: readonly Uint8Array[]): Promise<(Uint8Array | undefined)[]>
-  /**
-   * Like `get` for a block, but gives only the leaf at `place` if the block is in a file. Absent where no block is.
-   */
-  getPiece?(key: Uint8Array, place: number): Promise<BlockPiece | Uint8Array | undefined>
-  /** The size of each leaf or tombstone of a block that is in a file, even if the file is lost. Undefined for other blocks. */
-  pieceSizes?(key: Uint8Array): Promise<number[] | undefined>
   /**
    * Place in `keys` and value of the first key that exists. Use it when most keys are absent: it looks them up one by
    * one on the calling thread, because filters in memory answer nearly all absent ones.
@@ -61,3 +49,5 @@ export interface Kv {
   reopen(): Promise<void>
   close(): Promise<void>
 }
+
+export type Reads = Pick<Kv, 'get' | 'getMany' | 'findFirst' | 'hasMany' | 'range'>

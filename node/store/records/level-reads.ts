@@ -1,12 +1,10 @@
 /** The reading half of a Kv, over the layers of a store. */
 
+import type { RecordReader } from '../base/coding.ts'
 import { type Binary, fromBinary, type Span, toBinary } from '../base/coding.ts'
 import type { CorruptFile } from '../base/corrupt-file.ts'
-import { quickReads } from '../base/quick-reads.ts'
-import type { Kv } from './kv.ts'
-import type { RecordReader } from './leveldb/layers.ts'
-
-export type Reads = Pick<Kv, 'get' | 'getMany' | 'findFirst' | 'hasMany' | 'range'>
+import { type QuickReads, quickReads } from '../base/quick-reads.ts'
+import type { Reads } from './kv.ts'
 
 /** Calls `read` with the present layers. They may be replaced as soon as it returns. */
 export type WithLayers = <T>(read: (layers: RecordReader) => T) => T | Promise<T>
@@ -17,9 +15,12 @@ const KEYS_AT_ONCE = 512
 const FIRST_PAGE = 32
 
 /** @param salvages whether a range continues behind a corrupt part, and throws only at its end */
-export function readsOf(withLayers: WithLayers, salvages = false): Reads {
-  const read = async <T>(step: (layers: RecordReader) => T): Promise<T> =>
-    quickReads.read(() => withLayers(step))
+export function readsOf(
+  withLayers: WithLayers,
+  salvages = false,
+  budget: Pick<QuickReads, 'read'> = quickReads,
+): Reads {
+  const read = async <T>(step: (layers: RecordReader) => T): Promise<T> => budget.read(() => withLayers(step))
   const values = async (keys: readonly Uint8Array[]) => {
     const found: (Binary | undefined)[] = []
     while (found.length < keys.length) {

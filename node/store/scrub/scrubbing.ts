@@ -1,49 +1,48 @@
 /** What the scrubber of a running node needs of its store: checks, the repair of a block, and its cursor. */
+
 import { fromU64, u64 } from '../../../src/bytes.ts'
 import type { Paced } from '../../platform/paced.ts'
 import { decodePaced, unlessCorrupt } from '../base/paced-reads.ts'
-import type { Archive } from '../blocks/archive/archive.ts'
 import type { AppliedChain } from '../chain/applied-chain.ts'
-import { blockKey, cursorKey } from '../records/keys.ts'
-import type { Kv } from '../records/kv.ts'
+import { cursorKey } from '../records/keys.ts'
 import { ScrubPass } from './scrub-pass.ts'
+import type { ScrubbedParts } from './tombstone-check.ts'
 import { TombstoneCheck } from './tombstone-check.ts'
 
 const CURSOR = cursorKey('store', 'scrub')
 
 export class Scrubbing {
-  readonly #kv: Kv
+  readonly #parts: ScrubbedParts
   readonly #chain: AppliedChain
-  readonly #archive: Archive | undefined
 
-  /** @param kv must not report corruption to the scrubber, which would then hear of its own reads */
-  constructor(kv: Kv, chain: AppliedChain, archive?: Archive) {
-    this.#archive = archive
-    this.#kv = kv
+  constructor(parts: ScrubbedParts, chain: AppliedChain) {
+    this.#parts = parts
     this.#chain = chain
   }
 
   pass(paced: Paced): ScrubPass {
-    return new ScrubPass(this.#kv, this.#chain, paced, this.#archive)
+    return new ScrubPass(this.#parts, this.#chain, paced)
   }
 
-  /** Verifies LevelDB's files. Throws StoreError `store-damaged`. */
+  /** Verifies the index files and LevelDB's files. Throws StoreError `store-damaged`. */
   async verifyFiles(paced: Paced): Promise<void> {
-    const steps = this.#kv.verifyFiles?.()[Symbol.asyncIterator]()
-    while (steps && !(await paced(() => steps.next())).done) {}
+    for (const files of [this.#parts.index.files?.verify(), this.#parts.records.verifyFiles?.()]) {
+      const steps = files?.[Symbol.asyncIterator]()
+      while (steps && !(await paced(() => steps.next())).done) {}
+    }
   }
 
   /** Whether a block was applied at `height`, and its local copy is corrupt or missing now. */
   async isLost(height: number, paced: Paced): Promise<boolean> {
     const facts = await this.#chain.facts(height)
-    if (!facts || (await this.#archive?.isRemote(height))) return false
-    const bytes = await unlessCorrupt(this.#kv.get(blockKey(height)))
+    if (!facts || (await this.#parts.blocks.archive?.isRemote(height))) return false
+    const bytes = await unlessCorrupt(this.#parts.blocks.get(height))
     return !bytes || (await decodePaced(bytes, paced))?.id !== facts.hash
   }
 
   /** The archive's copy of a block that should also be local. Undefined if there is none, or it cannot be read now. */
   async archivedCopy(height: number): Promise<Uint8Array | undefined> {
-    const archive = this.#archive
+    const { archive } = this.#parts.blocks
     if (!archive || height >= archive.state.next || (await archive.isRemote(height))) return undefined
     return archive.block(height).catch(() => undefined)
   }
@@ -56,9 +55,8 @@ export class Scrubbing {
     const [block, facts] = [await decodePaced(bytes, paced), await this.#chain.facts(height)]
     if (!block || block.id !== facts?.hash) return false
     return this.#chain.rewriting(async () => {
-      if (!(await new TombstoneCheck(this.#kv, this.#chain, this.#archive).accepts(block, nowMs)))
-        return false
-      await this.#kv.write([{ key: blockKey(height), value: bytes }], true)
+      if (!(await new TombstoneCheck(this.#parts, this.#chain).accepts(block, nowMs))) return false
+      await this.#parts.write({ blocks: [{ height, bytes }] }, true)
       this.#chain.rewritten(height)
       return true
     })
@@ -66,11 +64,14 @@ export class Scrubbing {
 
   /** The height at which an interrupted pass continues. */
   async cursor(): Promise<number> {
-    const stored = await unlessCorrupt(this.#kv.get(CURSOR))
+    const stored = await unlessCorrupt(this.#parts.records.get(CURSOR))
     return stored ? fromU64(stored) : 0
   }
 
   async setCursor(height: number): Promise<void> {
-    await this.#kv.write([height === 0 ? { key: CURSOR } : { key: CURSOR, value: u64(height) }], false)
+    await this.#parts.records.write(
+      [height === 0 ? { key: CURSOR } : { key: CURSOR, value: u64(height) }],
+      false,
+    )
   }
 }

@@ -1,5 +1,6 @@
 /** The hash of a block covers neither which entries are pruned nor the fields of their tombstones. This checks those of a peer's copy. */
-import { equalBytes, fromU64 } from '../../../src/bytes.ts'
+
+import { equalBytes } from '../../../src/bytes.ts'
 import type { Block } from '../../../src/ledger/block.ts'
 import type { Hole } from '../../../src/ledger/hole.ts'
 import {
@@ -8,22 +9,22 @@ import {
   recordedRetention,
 } from '../../../src/ledger/retention-decision.ts'
 import { unlessCorrupt } from '../base/paced-reads.ts'
-import type { Archive } from '../blocks/archive/archive.ts'
 import { shapeAt, shapeOf } from '../blocks/archive/catalog.ts'
 import { pieceSizes, pointerTo } from '../blocks/block-pointer.ts'
+import type { Blocks } from '../blocks/blocks.ts'
 import type { AppliedChain } from '../chain/applied-chain.ts'
-import { blockKey, eventHashKey } from '../records/keys.ts'
-import type { Kv } from '../records/kv.ts'
+import type { Parts } from '../chain/parts.ts'
+
+/** Their reads must not report corruption to the scrubber, which would then hear of its own. */
+export type ScrubbedParts = Parts & { readonly blocks: Blocks }
 
 export class TombstoneCheck {
-  readonly #kv: Kv
+  readonly #parts: ScrubbedParts
   readonly #chain: AppliedChain
-  readonly #archive: Archive | undefined
 
-  constructor(kv: Kv, chain: AppliedChain, archive: Archive | undefined) {
-    this.#kv = kv
+  constructor(parts: ScrubbedParts, chain: AppliedChain) {
+    this.#parts = parts
     this.#chain = chain
-    this.#archive = archive
   }
 
   /** @param block has the hash of an applied block */
@@ -45,21 +46,19 @@ export class TombstoneCheck {
   async #hasOwnShape(block: Block): Promise<boolean> {
     const { height } = block.seal
     const sizes = pieceSizes(pointerTo('', block.bytes))
-    if (await this.#archive?.isRemote(height)) {
-      const own = shapeAt(await this.#archive!.segmentAt(height), height)
+    const { blocks } = this.#parts
+    if (await blocks.archive?.isRemote(height)) {
+      const own = shapeAt(await blocks.archive!.segmentAt(height), height)
       return own.length === 0 ? !block.holes : equalBytes(own, shapeOf(sizes))
     }
-    const own = await unlessCorrupt(Promise.resolve(this.#kv.pieceSizes?.(blockKey(height))))
+    const own = await unlessCorrupt(blocks.pieceSizes(height))
     return own?.join() === sizes.join()
   }
 
   /** Invented names could give a tombstone the size of an entry. */
   async #hasOwnNames({ names }: Hole, index: number): Promise<boolean> {
-    const indexes = await this.#kv.getMany(names.map(eventHashKey))
-    return (
-      indexes.every((found) => found && fromU64(found) === index) &&
-      new Set(names.map(String)).size === names.length
-    )
+    const indexes = await this.#parts.index.events(names)
+    return indexes.every((found) => found === index) && new Set(names.map(String)).size === names.length
   }
 
   /** If the decision is in another block that is lost, too, a later round tries again. */

@@ -26,7 +26,6 @@ import {
 import { listSegments, type SegmentName } from '../blocks/archive/segment-name.ts'
 import { unlessLost, upload, verifySegment } from '../blocks/archive/transfer.ts'
 import type { LedgerStore } from '../ledger-store.ts'
-import { blockKey } from '../records/keys.ts'
 import { certificateSize } from '../records/meta.ts'
 import { pinnedHeights } from './pinned-blocks.ts'
 
@@ -134,7 +133,7 @@ export class Archiver {
         await archive.commit({}, [staleWrite(last, false)])
         archive.stale.delete(last)
       })
-      if (wasFreed) await this.#compact(old.name)
+      if (wasFreed) await this.#store.parts.blocks.compact(old.name.first, last)
     })
   }
 
@@ -145,7 +144,7 @@ export class Archiver {
     const justAdded = this.#justAdded
     this.#justAdded = undefined
     if (freed === next) return false
-    const isTight = localBytes > FREE_SHARE * (await archive.local.free())
+    const isTight = localBytes > FREE_SHARE * (await this.#store.parts.records.free())
     if (!isTight && localBytes <= this.#options.keepBytes) return false
     const record = await archive.segmentAt(freed)
     const { last, hash } = record.name
@@ -160,7 +159,7 @@ export class Archiver {
       await archive.commit({ freed: last + 1, localBytes: localBytes - record.bytes })
       return found
     })
-    if (hadSmallBlocks) await this.#compact(record.name)
+    if (hadSmallBlocks) await this.#store.parts.blocks.compact(record.name.first, last)
     return hadSmallBlocks !== undefined
   }
 
@@ -197,7 +196,7 @@ export class Archiver {
 
   /** The last height of the next segment, if the blocks below `end` fill one. */
   async #lastOfFullRun(end: number, leftover: SegmentName | undefined): Promise<number | undefined> {
-    const { local, state } = this.#archive
+    const [{ state }, { blocks }] = [this.#archive, this.#store.parts]
     if (this.#run.first !== state.next)
       this.#run = { first: state.next, next: state.next, bytes: 0, leaves: 0 }
     const run = this.#run
@@ -208,8 +207,7 @@ export class Archiver {
       if (run.next >= end) return undefined
       const { size, firstIndex } = (await this.#store.chain.facts(run.next))!
       if (run.leaves + size - firstIndex > SEGMENT_LEAVES_MAX) break
-      const key = blockKey(run.next)
-      const sizes = (await local.pieceSizes!(key)) ?? [(await local.get(key))?.length ?? 0]
+      const sizes = (await blocks.pieceSizes(run.next)) ?? [(await blocks.local(run.next))?.length ?? 0]
       run.bytes += await this.#options.paced(() => sizes.reduce((sum, each) => sum + each))
       run.leaves += size - firstIndex
     }
@@ -286,27 +284,19 @@ export class Archiver {
 
   /** Returns whether LevelDB had some of the blocks itself. */
   async #freeBlocks({ name: { first, last } }: SegmentRecord): Promise<boolean> {
-    const { local } = this.#archive
+    const { parts } = this.#store
     const pinned = await pinnedHeights(this.#store, first, last)
     const heights = Array.from({ length: last - first + 1 }, (_, i) => first + i)
-    const keys = heights.filter((height) => !pinned.has(height)).map(blockKey)
+    const unpinned = heights.filter((height) => !pinned.has(height))
     let hadSmallBlocks = false
-    for (let at = 0; at < keys.length; at += FREED_AT_ONCE) {
-      const some = keys.slice(at, at + FREED_AT_ONCE)
-      const isLocal = await local.hasMany(some)
+    for (let at = 0; at < unpinned.length; at += FREED_AT_ONCE) {
+      const some = unpinned.slice(at, at + FREED_AT_ONCE)
+      const isLocal = await parts.blocks.areLocal(some)
       const present = some.filter((_, i) => isLocal[i])
-      for (const key of present) hadSmallBlocks ||= !(await local.pieceSizes!(key))
-      if (present.length > 0)
-        await local.write(
-          present.map((key) => ({ key })),
-          false,
-        )
+      for (const height of present) hadSmallBlocks ||= !(await parts.blocks.pieceSizes(height))
+      if (present.length > 0) await parts.write({ freed: present }, false)
     }
     return hadSmallBlocks
-  }
-
-  async #compact({ first, last }: SegmentName): Promise<void> {
-    await this.#archive.local.compact?.({ from: blockKey(first), to: blockKey(last + 1) })
   }
 }
 

@@ -8,10 +8,12 @@
  */
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import { systemClock } from '../../platform/clock.ts'
+import { systemDisk } from '../base/disk.ts'
 import { BlockFiles } from '../blocks/block-files.ts'
-import { FiledKv } from '../blocks/filed-kv.ts'
-import { openIndexedKv } from '../index/indexed-kv.ts'
-import { checkedKv } from '../records/checked-kv.ts'
+import { Blocks } from '../blocks/blocks.ts'
+import { LiveIndex } from '../index/live-index.ts'
+import { checkedKv, type Records } from '../records/checked-kv.ts'
 import { INDEX_DIRECTORY, LOOKUPS, META, STORE_VERSION } from '../records/keys.ts'
 import type { Kv, KvWrite } from '../records/kv.ts'
 import { openLevel } from '../records/level.ts'
@@ -31,7 +33,7 @@ export async function migrateStore(directory: string, onProgress: OnProgress = (
     refuseUnknown(version)
     if (version !== STORE_VERSION) {
       const applied = readApplied(await kv.get(META.applied))
-      await buildIndex(directory, level, (height) => onProgress(height, applied))
+      await buildIndex(directory, kv, (height) => onProgress(height, applied))
       await kv.write([versionWrite(genesis)], true)
     }
     return (await deleteOldRecords(level)) || version !== STORE_VERSION
@@ -40,13 +42,16 @@ export async function migrateStore(directory: string, onProgress: OnProgress = (
   }
 }
 
-async function buildIndex(directory: string, level: Kv, onProgress: (height: number) => void): Promise<void> {
+async function buildIndex(
+  store: string,
+  records: Records,
+  onProgress: (height: number) => void,
+): Promise<void> {
+  const directory = join(store, INDEX_DIRECTORY)
   // A node may have pruned blocks since an interrupted migration wrote these files.
-  await rm(join(directory, INDEX_DIRECTORY), { recursive: true, force: true })
-  const { index } = await openIndexedKv(
-    new FiledKv(level, new BlockFiles(directory)),
-    join(directory, INDEX_DIRECTORY),
-  )
+  await rm(directory, { recursive: true, force: true })
+  const blocks = new Blocks(records, new BlockFiles(systemDisk, store))
+  const index = await LiveIndex.open({ records, blocks, directory, disk: systemDisk, clock: systemClock })
   index.onProgress = onProgress
   await index.settle().finally(() => index.close())
 }

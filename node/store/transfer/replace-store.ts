@@ -28,13 +28,13 @@ export async function replaceStore<T>(
   const draft = beside('new')
   let result: T
   try {
-    const kv = await openStoreDirectory(draft, { archive: archive?.address })
+    const parts = await openStoreDirectory(draft, { archive: archive?.address })
     try {
-      const store = await LedgerStore.open(kv, genesis, { fresh: true })
+      const store = await LedgerStore.open(parts, genesis, { fresh: true })
       if (archive) archiveWhileInstalling(store, archive, archive.end)
       result = await build(store)
     } finally {
-      await kv.close()
+      await parts.close()
     }
   } catch (error) {
     await rm(draft, { recursive: true, force: true })

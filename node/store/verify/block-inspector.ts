@@ -3,6 +3,7 @@
  * the records that the store must have of it. May run in another thread (inspector-threads.ts), so it takes and returns
  * plain values and few arrays.
  */
+
 import { toHex } from '../../../src/bytes.ts'
 import type { SignatureSuite } from '../../../src/crypto/suite.ts'
 import { errorMessage, invariant } from '../../../src/errors.ts'
@@ -20,7 +21,8 @@ import { leastRetentionDays } from '../../../src/ledger/retention-decision.ts'
 import { decodeSeal } from '../../../src/ledger/seal.ts'
 import { BLOCK_ENTRIES_MAX, HASH_BYTES } from '../../../src/limits.ts'
 import { leafHash } from '../../../src/merkle/hash.ts'
-import { derivedWrites, factsOf } from '../index/derived.ts'
+import { toBinary } from '../base/coding.ts'
+import { type Derived, derivedWrites, factsOf } from '../index/derived.ts'
 import { factsKey } from '../records/keys.ts'
 import type { KvWrite } from '../records/kv.ts'
 
@@ -71,6 +73,8 @@ export interface BlockContent {
 export interface PackedRecords {
   readonly bytes: Uint8Array
   readonly lengths: Uint32Array
+  /** The number of those that come first, and belong to the index. */
+  readonly indexed: number
 }
 
 /** Checks blocks, one or more at a time, under the membership after the last `change`. */
@@ -210,21 +214,22 @@ export function leafHashesIn({ leafHashes }: Pick<Inspected, 'leafHashes'>): Uin
 const NO_ROOT = new Uint8Array(HASH_BYTES)
 
 /** If two entries of the block carry the same event, the record of the later one counts. */
-function packRecords(height: number, writes: readonly KvWrite[]): PackedRecords {
-  const last = new Map(writes.map((write) => [nameOf(write.key), write]))
-  last.delete(nameOf(factsKey(height)))
-  return packWrites([...last.values()])
+function packRecords(height: number, { records, index }: Derived): PackedRecords {
+  const lastOf = (writes: readonly KvWrite[]) => new Map(writes.map((write) => [toBinary(write.key), write]))
+  const others = lastOf(records)
+  others.delete(toBinary(factsKey(height)))
+  return packWrites({ records: [...others.values()], index: [...lastOf(index).values()] })
 }
 
-export function packWrites(writes: readonly KvWrite[]): PackedRecords {
-  const parts: Uint8Array[] = []
-  for (const { key, value } of writes) parts.push(key, value!)
-  return { bytes: joined(parts), lengths: Uint32Array.from(parts, ({ length }) => length) }
+export function packWrites({ records, index }: Derived): PackedRecords {
+  const parts = [...index, ...records].flatMap(({ key, value }) => [key, value!])
+  const lengths = Uint32Array.from(parts, ({ length }) => length)
+  return { bytes: joined(parts), lengths, indexed: index.length }
 }
 
-export function recordsIn({ records }: Pick<Inspected, 'records'>): KvWrite[] {
+export function recordsIn({ records }: Pick<Inspected, 'records'>): Derived {
   invariant(records, 'The inspection has the records of its block.')
-  const { bytes, lengths } = records
+  const { bytes, lengths, indexed } = records
   const writes: KvWrite[] = []
   let at = 0
   const next = (i: number) => {
@@ -233,7 +238,7 @@ export function recordsIn({ records }: Pick<Inspected, 'records'>): KvWrite[] {
     return bytes.subarray(from, at)
   }
   for (let i = 0; i < lengths.length; i += 2) writes.push({ key: next(i), value: next(i + 1) })
-  return writes
+  return { records: writes.splice(indexed), index: writes }
 }
 
 /** As `concat`, for any number of parts: spreading too many arguments would overflow the stack. */
@@ -245,8 +250,4 @@ function joined(parts: readonly Uint8Array[]): Uint8Array {
     at += part.length
   }
   return whole
-}
-
-function nameOf(key: Uint8Array): string {
-  return Buffer.from(key.buffer, key.byteOffset, key.length).toString('latin1')
 }

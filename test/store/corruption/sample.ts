@@ -61,7 +61,7 @@ export async function makeSample(root: string) {
     const raw = await refusable(openStoreDirectory(join(dir, 'store'), { onRepaired() {} }))
     const store = raw && (await refusable(LedgerStore.open(raw, chain.genesis, { fresh: true })))
     const inbox = await refusable(openLevel(join(dir, INBOX)).then(checkedKv))
-    const compact = () => Promise.all([raw, inbox].map((kv) => refusable(kv.compact(ALL_KEYS))))
+    const compact = () => Promise.all([raw.records, inbox].map((kv) => refusable(kv.compact(ALL_KEYS))))
     return { dir, store, inbox, compact, close: () => Promise.all([raw?.close(), inbox?.close()]) }
   }
 

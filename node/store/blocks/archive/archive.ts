@@ -5,9 +5,8 @@
 import type { BlobStore } from '../../../blob/blob-store.ts'
 import { ArchiveError } from '../../base/archive-error.ts'
 import { corruption } from '../../base/store-error.ts'
-import { checkedKv } from '../../records/checked-kv.ts'
 import { blockKey } from '../../records/keys.ts'
-import type { BlockPiece, Kv, KvWrite } from '../../records/kv.ts'
+import type { Kv, KvWrite } from '../../records/kv.ts'
 import {
   type ArchiveState,
   Catalog,
@@ -31,6 +30,12 @@ export interface ArchiveOptions {
   readonly openBucket?: (address: string) => Promise<BlobStore>
 }
 
+/** What a block has at one place: the length and the bytes of a leaf, or a tombstone. Its checksum was right. */
+export interface BlockPiece {
+  readonly bytes: Uint8Array
+  readonly blockHash: Uint8Array
+}
+
 /** Tells whether a block of some heights was written since the watch began. */
 export interface BlockWatch {
   readonly first: number
@@ -42,8 +47,6 @@ const EMPTY = { former: [], next: 0, freed: 0, verified: 0, segments: 0, bytes: 
 
 export class Archive {
   readonly catalog: Catalog
-  /** The local records and blocks, above the checksums. */
-  readonly local: Kv
   /** The last heights of the segments that are missing or corrupt in the bucket. */
   readonly lost = new Set<number>()
   /** By the last height of each stale segment: a number that grows with each write of one of its blocks. */
@@ -51,6 +54,7 @@ export class Archive {
   /** Is called when a read has failed. */
   onFailedRead: (error: ArchiveError) => void = () => {}
   watch: BlockWatch | undefined
+  readonly #records: Kv
   readonly #options: ArchiveOptions
   readonly #closing = new AbortController()
   readonly #buckets = new Map<string, Promise<BlobStore>>()
@@ -62,9 +66,9 @@ export class Archive {
   #progress = Promise.withResolvers<unknown>()
 
   /** Call `reload` first. Sends no request before one is needed. */
-  constructor(below: Kv, options: ArchiveOptions = {}) {
-    this.local = checkedKv(below)
-    this.catalog = new Catalog(this.local)
+  constructor(records: Kv, options: ArchiveOptions = {}) {
+    this.#records = records
+    this.catalog = new Catalog(records)
     this.#options = options
     this.#connect()
   }
@@ -104,7 +108,7 @@ export class Archive {
 
   /** Whether only the archive has the block. */
   async isRemote(height: number): Promise<boolean> {
-    return height < this.#state.next && !(await this.local.hasMany([blockKey(height)]))[0]
+    return height < this.#state.next && !(await this.#records.hasMany([blockKey(height)]))[0]
   }
 
   /** The segment with a height below `state.next`. */
@@ -128,24 +132,27 @@ export class Archive {
     return this.#read(height, (record) => this.#cache.piece(record, height, place))
   }
 
-  /** The marks that must be in the batch which writes these blocks. Call it within `chain.rewriting` for applied ones. */
-  async noteWrites(heights: readonly number[]): Promise<KvWrite[]> {
+  /**
+   * The marks that must be in the batch which writes these blocks. Undefined if there are none, so that other writes keep
+   * their order, and wait for nothing. Call it within `chain.rewriting` for applied blocks.
+   */
+  noteWrites(heights: readonly number[]): Promise<KvWrite[]> | undefined {
     const { watch } = this
     if (watch && heights.some((height) => height >= watch.first && height <= watch.last))
       watch.isTouched = true
-    const writes: KvWrite[] = []
-    for (const height of heights.filter((each) => each < this.#state.next)) {
+    const archived = heights.filter((height) => height < this.#state.next)
+    if (archived.length === 0) return undefined
+    return Array.fromAsync(archived, async (height) => {
       const { last } = (await this.segmentAt(height)).name
       this.stale.set(last, (this.stale.get(last) ?? 0) + 1)
-      writes.push(staleWrite(last, true))
-    }
-    return writes
+      return staleWrite(last, true)
+    })
   }
 
   /** Writes records and a new state in one batch, which is on the disk when the promise resolves. One caller at a time. */
   async commit(changes: Partial<ArchiveState>, writes: readonly KvWrite[] = []): Promise<void> {
     const state = { ...this.#state, ...changes }
-    await this.local.write([...writes, stateWrite(state)], true)
+    await this.#records.write([...writes, stateWrite(state)], true)
     this.#state = state
     this.#found = undefined
     this.#commits++

@@ -54,7 +54,6 @@ export interface SegmentRecord {
 export class Catalog {
   readonly #kv: Pick<Kv, 'get' | 'range'>
 
-  /** @param kv above the checksums */
   constructor(kv: Pick<Kv, 'get' | 'range'>) {
     this.#kv = kv
   }

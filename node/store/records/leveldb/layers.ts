@@ -1,19 +1,8 @@
 /** Finds the present version of records in the layers of a store: recent writes, and the levels of tables. */
-import { type Binary, firstWhere, type Row, type Span } from '../../base/coding.ts'
+import { type Binary, firstWhere, newer, type Page, pageOf, type Row, type Span } from '../../base/coding.ts'
 import type { RecentWrites } from '../../base/recent-writes.ts'
 import type { OnCorrupt, Table } from './table.ts'
 import { filterHash } from './table-block.ts'
-
-export interface Page {
-  readonly records: readonly (readonly [key: Binary, value: Binary])[]
-  /** What is left of the span. */
-  readonly rest: Span | undefined
-}
-
-/** A page ends after this many keys, deleted ones included, or after this many bytes of values. */
-const PAGE = { keys: 1_024, bytes: 262_144 }
-
-export type RecordReader = Pick<Layers, 'get' | 'page'>
 
 export class Layers {
   readonly #recent: readonly RecentWrites[]
@@ -63,38 +52,12 @@ export class Layers {
   }
 }
 
-/** Merges sources that each have the rows of a span in its order. */
-export function pageOf(sources: readonly Iterator<Row>[], span: Span, limit: number): Page {
-  const heads = sources.map((source): Row | undefined => source.next().value)
-  const records: [Binary, Binary][] = []
-  for (let keys = 1, bytes = 0; ; keys++) {
-    let next: Binary | undefined
-    for (const head of heads) {
-      if (head && (next === undefined || (span.reverse ? head.key > next : head.key < next))) next = head.key
-    }
-    if (next === undefined) return { records, rest: undefined }
-    let newest: Row | undefined
-    for (const [i, source] of sources.entries()) {
-      for (; heads[i]?.key === next; heads[i] = source.next().value) newest = newer(newest, heads[i])
-    }
-    if (newest?.value !== undefined) records.push([next, newest.value])
-    bytes += newest?.value?.length ?? 0
-    if (records.length >= limit || keys >= PAGE.keys || bytes >= PAGE.bytes) {
-      return { records, rest: span.reverse ? { ...span, to: next } : { ...span, from: `${next}\0` } }
-    }
-  }
-}
-
 function* rowsOfRun(run: readonly Table[], span: Span, onCorrupt: OnCorrupt): Generator<Row> {
   const start = firstWhere(run.length, (i) => run[i]!.info.largest >= span.from)
   const end = firstWhere(run.length, (i) => run[i]!.info.smallest >= span.to)
   for (let done = 0; done < end - start; done++) {
     yield* run[span.reverse ? end - 1 - done : start + done]!.rows(span, onCorrupt)
   }
-}
-
-function newer(one: Row | undefined, other: Row | undefined): Row | undefined {
-  return !one || (other && other.sequence > one.sequence) ? other : one
 }
 
 /** Two tables of a level can have versions of the same key at their boundary. The earlier file has the newer ones. */
