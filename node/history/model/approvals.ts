@@ -164,7 +164,7 @@ function independence(
   const edits = evidenceIn(events, notBy).filter(
     ({ reporter, result }) => isHeard(reporter, reporters) && result !== 'skipped',
   )
-  const authors: Author[] = [...editorsOf(records, edits, request && finalBase(request)), ...(writers ?? [])]
+  const authors: Author[] = [...editorsOf(records, edits, request), ...(writers ?? [])]
   const names = new Set(authors.map(({ name }) => name && normalName(name)))
   const versions = edits.filter(({ commit }) => commit !== undefined)
   const head = writers && request?.merge?.commit

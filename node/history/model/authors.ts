@@ -16,23 +16,38 @@ export function finalBase({ merge, events }: ChangeRequest): string | undefined 
   return baseIn(merge) ?? baseIn(events.findLast(baseIn))
 }
 
+function ownBranch(events: readonly RecordedEvent[]): string | undefined {
+  return events.findLast(({ facts }) => facts?.request?.branch)?.facts?.request?.branch
+}
+
 /** The authors that edits name themselves. */
-export function editorsOf(records: Records, edits: readonly EvidenceItem[], base?: string): Author[] {
+export function editorsOf(
+  records: Records,
+  edits: readonly EvidenceItem[],
+  request?: ChangeRequest,
+): Author[] {
+  const [base, branch] = request ? [finalBase(request), ownBranch(request.events)] : []
   return edits.flatMap((edit, i) => {
     const { commit, reporter, source, mayRepeat, actor, origin } = edit
     const pushes = commit === undefined ? [] : records.pushesOf(commit)
     const heard = pushes.filter((each) => each.reporter === reporter && each.source === source)
-    // A fast-forward merge pushes the same commit to the base, and its delivery may come first.
-    const push = heard.find(({ facts }) => facts?.push?.branch !== base) ?? heard[0]
-    if (i > 0 && push && isUpdate(push, base)) return []
+    // Fast-forward merges push the same commit to other branches, and their deliveries may come first.
+    const push =
+      heard.find(({ facts }) => branch !== undefined && facts?.push?.branch === branch) ??
+      heard.find(({ facts }) => facts?.push?.branch !== base) ??
+      heard[0]
+    if (i > 0 && push && request && isUpdate(push, request)) return []
     // Azure DevOps reports that a request has a new commit, but not who pushed it.
     return { name: (mayRepeat && push?.actor) || actor, event: origin }
   })
 }
 
-/** The forge has merged the base into the request's branch, which adds nobody's code. */
-function isUpdate({ facts }: RecordedEvent, base: string | undefined): boolean {
-  return base !== undefined && facts?.push?.mergedBranch === base
+/** The forge has merged a present or former base into the request's branch. Who asked for that has written no code. */
+function isUpdate(push: RecordedEvent, { events }: ChangeRequest): boolean {
+  const merged = push.facts?.push?.mergedBranch
+  const hasBase = ({ facts, reporter }: RecordedEvent) =>
+    reporter === push.reporter && [facts?.request?.base, facts?.request?.formerBase].includes(merged)
+  return merged !== undefined && events.some(hasBase)
 }
 
 /** Whether somebody else than these authors has approved a request. */
@@ -50,8 +65,8 @@ export function authorsOf(
   const events = request.events.filter(isTrusted)
   const edits = evidenceIn(events, { kinds: ['edit'] })
   const base = finalBase(request)
-  const branch = events.findLast(({ facts }) => facts?.request?.branch)?.facts?.request?.branch
-  const authors = editorsOf(records, edits, base)
+  const branch = ownBranch(events)
+  const authors = editorsOf(records, edits, request)
   for (const event of events)
     for (const name of event.facts?.request?.authors ?? []) authors.push({ name, event })
 
@@ -72,11 +87,16 @@ export function authorsOf(
   const isInBase = ({ facts }: RecordedEvent) =>
     base !== undefined && (facts?.push?.branch ?? facts?.request?.base) === base
   const heads = new Set([...edits, request.merge].flatMap((each) => each?.commit ?? []))
-  /** Who merges the base into the branch pushes its tips again, and all that came to the base with them. */
+  const mergesOfHead = (head: string) =>
+    records
+      .ofCommit(head)
+      .filter((each) => records.isMerge(each) && isEarlier(each) && records.commits.isSame(each.commit, head))
+  /** Who merges the base into the branch pushes its tips again, or heads that were merged into it, and all that came with them. */
   const takenFromBase = (added: readonly string[]) =>
     new Set(
       added
         .filter((tip) => !records.commits.overlap([tip], [...heads]))
+        .flatMap((tip) => [tip, ...mergesOfHead(tip).flatMap(({ mergeCommits = [] }) => mergeCommits)])
         .flatMap((tip) => records.pushesOf(tip))
         .filter((push) => isInBase(push) && isTrusted(push))
         // Most pushes state no time, but their merges do.
@@ -107,18 +127,19 @@ export function authorsOf(
       authors.push(...broughtBy(merge))
     } else {
       // Closing a request and opening another one for the same commit does not shed its authors.
-      const updater = first && isUpdate(first, base) ? first.actor : null
+      const updater = first && isUpdate(first, request) ? first.actor : null
       for (const { actor, origin, mayRepeat } of evidenceIn(named, { kinds: ['edit'] }))
         if (!mayRepeat && actor !== updater && records.isAfter(events[0]!, origin))
           authors.push({ name: actor, event: origin })
       for (const event of new Set([first, own]))
-        if (event && !isUpdate(event, base)) authors.push({ name: event.actor, event })
+        if (event && !isUpdate(event, request)) authors.push({ name: event.actor, event })
     }
     for (const push of merge ? [own] : [first, own]) {
       if (!push?.facts?.push) continue
       const { before, commits: added = [] } = push.facts.push
       if (before !== undefined) commits.add(before)
-      if (isUpdate(push, base)) continue
+      // What came from a former base has authors, too.
+      if (base !== undefined && push.facts.push.mergedBranch === base) continue
       const fromBase = takenFromBase(added)
       // One push of a merge queue brings several merges.
       for (const each of added)

@@ -29,5 +29,5 @@ export function whyIneligible(
     return approvers.some((pattern) => matches(normalName(pattern), name))
       ? undefined
       : `${person} is not among the approvers`
-  return isIn(facts?.strangers) ? `${person} is no known member of the repository` : undefined
+  return isIn(facts?.nonMembers) ? `${person} is no known member of the repository` : undefined
 }

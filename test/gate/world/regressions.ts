@@ -190,4 +190,41 @@ export const REGRESSIONS: Readonly<Record<string, History>> = {
       merged('ada', 'topic', 'squash'),
     ],
   },
+  'the reviewer has had the forge update the request from its former base': {
+    forge: 'github',
+    acts: [
+      ...opened('carol', 'topic'),
+      ...opened('carol', 'other'),
+      merged('bob', 'other', 'squash'),
+      { do: 'update', by: 'ada', branch: 'topic' },
+      { do: 'retarget', by: 'bob', branch: 'topic', base: 'develop' },
+      approved('ada', 'topic'),
+      merged('carol', 'topic', 'rebase'),
+    ],
+  },
+  "the reviewer's approved commit came to the branch by a fast-forward merge": {
+    forge: 'bitbucket-cloud',
+    acts: [
+      ...opened('carol', 'outer'),
+      ...opened('bob', 'inner', 'outer'),
+      approved('dana', 'inner'),
+      merged('ada', 'inner', 'rebase'),
+      approved('bob', 'outer'),
+      merged('carol', 'outer', 'squash'),
+    ],
+  },
+  "an update brings the reviewer's code, which the new base has already": {
+    forge: 'github',
+    acts: [
+      ...opened('dana', 'topic', 'develop'),
+      ...opened('bob', 'other', 'develop'),
+      merged('ada', 'other'),
+      { do: 'open', by: 'dana', branch: 'develop', base: 'main' },
+      merged('dana', 'develop'),
+      { do: 'update', by: 'dana', branch: 'topic' },
+      { do: 'retarget', by: 'ada', branch: 'topic', base: 'main' },
+      approved('bob', 'topic'),
+      merged('dana', 'topic', 'squash'),
+    ],
+  },
 }
