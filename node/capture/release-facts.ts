@@ -29,7 +29,7 @@ export interface ReleaseFacts {
   /** The accounts that it names and that the sender marks as bots. */
   readonly bots?: readonly string[] | undefined
   /** The reviewers whom the forge marks as having no standing in the repository. */
-  readonly strangers?: readonly string[] | undefined
+  readonly nonMembers?: readonly string[] | undefined
   /** The repository is public, and its forge lets anybody review without marking non-members. */
   readonly isOpenToNonMembers?: true | undefined
   /** Of a review: a later one of the same person has a higher number. */

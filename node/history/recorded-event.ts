@@ -7,6 +7,7 @@ import { type Declaration, type DeclaredEvent, type Evidence, endingOf } from '.
 import { commitOf, scalarAt, withCustom } from '../capture/event-facts.ts'
 import { isUnreadable } from '../capture/evidence/declarations.ts'
 import { readScan, type Scan } from '../capture/evidence/read-scan.ts'
+import { GATE_TYPES } from '../capture/gate-types.ts'
 import { textAt, textsAt } from '../capture/members.ts'
 import type { ReleaseFacts } from '../capture/release-facts.ts'
 import { artifactsOf, builtFromIn } from './artifacts.ts'
@@ -129,6 +130,8 @@ const SERIES = [
   'policy.name',
 ]
 
+const OF_GATES = new Set(['policy', 'needs', 'commit', 'artifact', 'digests', 'manifests', 'environment'])
+
 /** A node signs its own events, too. */
 const GATEWAY = new RegExp(`^${gatewayName('')}`)
 
@@ -149,19 +152,20 @@ export function recordedEvent(
   senders: readonly Declaration[] = [],
 ): RecordedEvent {
   const { index, seal, recordedMs, submitter } = place
-  const data = withLowerCase(withCustom(event.data) as Json | undefined)
+  const given = withLowerCase(withCustom(event.data) as Json | undefined)
   const [type, source, subject] = [event.type, event.source, event.subject].map(String) as [
     string,
     string,
     string,
   ]
+  const data = GATE_TYPES.includes(type) ? ofGate(given) : given
   const declared = { type, source, subject, data }
   const reading = readEvidence(declared, senders)
-  const actor = reading?.actor ?? textAt(data, ...ACTORS) ?? textAt(event as JsonObject, 'actor')
+  const actor = reading?.actor ?? textAt(given, ...ACTORS) ?? textAt(event as JsonObject, 'actor')
   const report = reportOf(event, data)
   const word = reading?.evidence[0]?.word
-  const outcome = wordInType(type) ?? (report && word) ?? textAt(data, ...OUTCOMES) ?? word
-  const commit = usableCommit(reading?.commit) ?? commitOf({ ...event, data })
+  const outcome = wordInType(type) ?? (report && word) ?? textAt(given, ...OUTCOMES) ?? word
+  const commit = usableCommit(reading?.commit) ?? commitOf({ ...event, data: given })
   // The attribute describes the pipeline, and the data may name another commit.
   const headCommit = commit === event.commit ? commitOf({ data: { commit: event.headcommit } }) : undefined
   const predicateType = type === ATTESTED ? scalarAt(data, 'claims.predicateType') : undefined
@@ -208,6 +212,13 @@ export function recordedEvent(
     ...(alert !== undefined && { alert }),
     ...(Object.keys(facts).length > 0 && { facts }),
   }
+}
+
+/** A gate's token must supply no reports, provenance or other links of a chain, so only what a decision is about is read. */
+function ofGate(data: Json | undefined): Json | undefined {
+  return isObject(data)
+    ? Object.fromEntries(Object.entries(data).filter(([name]) => OF_GATES.has(name)))
+    : data
 }
 
 /** Spreadsheets have columns such as `By` and `Status`. */

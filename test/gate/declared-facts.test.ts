@@ -33,7 +33,7 @@ describe('the facts that GitHub declares', () => {
     const strangers = (author_association: string, isPrivate: boolean) => {
       const review = { state: 'approved', user: { login: 'bob' }, author_association }
       return github('pull_request_review', { action: 'submitted', review }, { private: isPrivate }).facts!
-        .strangers
+        .nonMembers
     }
     for (const association of ['NONE', 'CONTRIBUTOR', 'FIRST_TIME_CONTRIBUTOR']) {
       assert.deepEqual(strangers(association, false), ['bob'])

@@ -4,6 +4,7 @@ import { writeFile } from 'node:fs/promises'
 import { pipelineContext } from '../../node/capture/context/pipeline-context.ts'
 import { KINDS } from '../../node/capture/declaration.ts'
 import { summaryOf } from '../../node/capture/evidence/summary.ts'
+import { GATE_TYPES } from '../../node/capture/gate-types.ts'
 import { expand } from '../../node/capture/shorthand.ts'
 import { describeFile } from '../../node/cli/evidence-file.ts'
 import FORMER from '../../node/history/former-groups.json' with { type: 'json' }
@@ -262,5 +263,16 @@ describe('an event that the role "gate" may record', () => {
     const isTest = (type: string) =>
       recorded(type, red('a.xml')).evidence?.some(({ kind }) => kind === TEST) === true
     assert.deepEqual([isTest('gate.asked'), isTest('unit.tests')], [false, true])
+  })
+
+  it('adds no link to a chain', () => {
+    const claims = { sourceCommit: 'a'.repeat(40) }
+    const data = { ...red('a.xml'), claims, examined: [`sha256:${'b'.repeat(64)}`], alert: 'x', by: 'ada' }
+    const linksOf = ({ report, alert, facts }) => [report?.name, alert, facts?.builtFrom, facts?.examined]
+    assert.equal(linksOf(recorded('unit.tests', data)).includes(undefined), false)
+    for (const type of GATE_TYPES) {
+      assert.deepEqual(linksOf(recorded(type, data)), Array(4).fill(undefined), type)
+      assert.equal(recorded(type, data).actor, 'ada')
+    }
   })
 })

@@ -68,7 +68,7 @@ describe('the simulated world', function () {
     return { ...event, facts: { ...event.facts, [name]: fact } }
   }
   const BLINDED = {
-    'marks of strangers': ['wrong pass', 'github', without('strangers')],
+    'marks of strangers': ['wrong pass', 'github', without('nonMembers')],
     'marks of bots': ['wrong pass', 'gitlab', without('bots')],
     'the person behind an agent': ['wrong pass', 'github', without('request', 'authors')],
     'base branches': ['wrong pass', 'azure', without('request', 'base')],

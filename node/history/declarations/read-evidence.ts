@@ -2,7 +2,6 @@
 
 import type { Declaration, DeclaredEvent, Reading } from '../../capture/declaration.ts'
 import { mistypedEvidence, otherReports } from '../../capture/evidence/declarations.ts'
-import { GATE_TYPES } from '../../capture/gate-types.ts'
 import { attestations } from './attestations.ts'
 import { cdevents } from './cdevents.ts'
 import { ownEvents } from './own-events.ts'
@@ -18,7 +17,7 @@ const GENERAL: readonly Declaration[] = [ownEvents, attestations, otherReports, 
 export function readEvidence(event: DeclaredEvent, senders: readonly Declaration[]): Reading | undefined {
   const reading = firstReading(event, senders)
   const declared = reading?.evidence ?? []
-  const against = GATE_TYPES.includes(event.type) ? [] : mistypedEvidence(event.data, declared)
+  const against = mistypedEvidence(event.data, declared)
   return against.length === 0 ? reading : { ...reading, evidence: [...declared, ...against] }
 }
 

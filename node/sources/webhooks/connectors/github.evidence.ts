@@ -93,7 +93,7 @@ function factsOf(name: string, data: Json | undefined): ReleaseFacts {
     },
     environment: environmentIn(data),
     bots: namesOf(...bots.map((each) => textAt(data, `${each}.login`))),
-    strangers: isByStranger(data) ? namesOf(textAt(data, 'review.user.login')) : undefined,
+    nonMembers: isByNonMember(data) ? namesOf(textAt(data, 'review.user.login')) : undefined,
     reviewNumber: Number(textAt(data, 'review.id')) || undefined,
     statedMs: msAt(
       data,
@@ -122,7 +122,7 @@ function requestIn(data: Json | undefined): RequestFacts {
 }
 
 /** Nobody can review in a private repository without having been given access. */
-function isByStranger(data: Json | undefined): boolean {
+function isByNonMember(data: Json | undefined): boolean {
   const association = textAt(data, 'review.author_association')?.toUpperCase()
   return (
     association !== undefined &&
