@@ -36,18 +36,19 @@ export function editorsOf(
       heard.find(({ facts }) => branch !== undefined && facts?.push?.branch === branch) ??
       heard.find(({ facts }) => facts?.push?.branch !== base) ??
       heard[0]
-    if (i > 0 && push && request && isUpdate(push, request)) return []
+    if (i > 0 && push && request && isUpdate(records, push, request)) return []
     // Azure DevOps reports that a request has a new commit, but not who pushed it.
     return { name: (mayRepeat && push?.actor) || actor, event: origin }
   })
 }
 
-/** The forge has merged a present or former base into the request's branch. Who asked for that has written no code. */
-function isUpdate(push: RecordedEvent, { events }: ChangeRequest): boolean {
+/** The forge has merged into the branch what was then the base of a request for it. Who asked for that has written no code. */
+function isUpdate(records: Records, push: RecordedEvent, { events }: ChangeRequest): boolean {
   const merged = push.facts?.push?.mergedBranch
+  if (merged === undefined) return false
   const hasBase = ({ facts, reporter }: RecordedEvent) =>
     reporter === push.reporter && [facts?.request?.base, facts?.request?.formerBase].includes(merged)
-  return merged !== undefined && events.some(hasBase)
+  return events.some(hasBase) || records.ofCommit(push.commit!).some(hasBase)
 }
 
 /** Whether somebody else than these authors has approved a request. */
@@ -127,12 +128,12 @@ export function authorsOf(
       authors.push(...broughtBy(merge))
     } else {
       // Closing a request and opening another one for the same commit does not shed its authors.
-      const updater = first && isUpdate(first, request) ? first.actor : null
+      const updater = first && isUpdate(records, first, request) ? first.actor : null
       for (const { actor, origin, mayRepeat } of evidenceIn(named, { kinds: ['edit'] }))
         if (!mayRepeat && actor !== updater && records.isAfter(events[0]!, origin))
           authors.push({ name: actor, event: origin })
       for (const event of new Set([first, own]))
-        if (event && !isUpdate(event, request)) authors.push({ name: event.actor, event })
+        if (event && !isUpdate(records, event, request)) authors.push({ name: event.actor, event })
     }
     for (const push of merge ? [own] : [first, own]) {
       if (!push?.facts?.push) continue

@@ -202,6 +202,20 @@ export const REGRESSIONS: Readonly<Record<string, History>> = {
       merged('carol', 'topic', 'rebase'),
     ],
   },
+  'the reviewer has had the forge update an earlier request that had another base': {
+    forge: 'github',
+    acts: [
+      ...opened('dana', 'first'),
+      ...opened('carol', 'topic', 'first'),
+      { do: 'push', by: 'dana', branch: 'first' },
+      { do: 'update', by: 'bob', branch: 'topic' },
+      merged('ada', 'first'),
+      { do: 'close', by: 'carol', branch: 'topic' },
+      { do: 'open', by: 'carol', branch: 'topic', base: 'main' },
+      approved('bob', 'topic'),
+      merged('bob', 'topic', 'rebase'),
+    ],
+  },
   "the reviewer's approved commit came to the branch by a fast-forward merge": {
     forge: 'bitbucket-cloud',
     acts: [
