@@ -5,6 +5,7 @@ import { useNativeCode } from '../node/crypto/native.ts'
 import { launchChromium } from '../test/browser/chromium.ts'
 import { BenchCluster } from './bench/cluster.ts'
 import { conclude } from './bench/conclude.ts'
+import { awaitCountsIndex, type CountCall } from './bench/counts-index.ts'
 import { highest, round, spread } from './bench/figures.ts'
 import { inFolder } from './bench/folder.ts'
 import { peakRssMiB } from './bench/meters.ts'
@@ -50,8 +51,6 @@ const CALLS = {
   'the latest failures': ['event.list', { time: 'happened', outcome: 'failure', limit: 25 }],
 } as const
 
-type Call = (method: string, params: object) => Promise<{ total: number; indexed: number; size: number }>
-
 await main(HELP, readOptions, counts)
 
 function readOptions(args: readonly string[]) {
@@ -82,9 +81,9 @@ async function counts({ events, port, json, out }: ReturnType<typeof readOptions
     const cluster = await BenchCluster.start({ ...layout, readyMs: READY_MS })
     onClose(() => cluster.stop())
     const url = cluster.urls[0]!
-    const call: Call = (method, params) => createClient(url).call(method, params)
+    const call: CountCall = (method, params) => createClient(url).call(method, params)
 
-    const indexMs = await timed(() => awaitIndex(call, line))
+    const indexMs = await timed(() => awaitCountsIndex(call, line))
     const { total } = await call('event.count', { source: 'https://bench.example/*' })
     if (total !== entries * EVENTS_PER_ENTRY) throw new Error(`The node has counted ${total} events.`)
     line.done(`indexed ${total} events in ${round(indexMs / 1_000)} s`)
@@ -92,7 +91,7 @@ async function counts({ events, port, json, out }: ReturnType<typeof readOptions
     line.update('restarting the node …')
     await measureRestart(cluster.devnet, cluster.nodes[0]!.name, 'SIGTERM')
     const firstMs = await timed(async () => {
-      await awaitIndex(call, line)
+      await awaitCountsIndex(call, line)
       await call('event.count', EXPLORER)
     })
     const times = await measureCalls(call, line)
@@ -127,16 +126,7 @@ async function timed(work: () => Promise<unknown>): Promise<number> {
   return performance.now() - beganMs
 }
 
-/** Each call waits a moment for the index. Its range is empty, so that it costs nothing else. */
-async function awaitIndex(call: Call, line: Line): Promise<void> {
-  for (;;) {
-    const { indexed, size } = await call('event.count', { to: '2000-01-01T00:00:00Z' })
-    if (indexed >= size) return
-    line.update(`indexing ${bar(indexed, size)}`)
-  }
-}
-
-async function measureCalls(call: Call, line: Line) {
+async function measureCalls(call: CountCall, line: Line) {
   const calls = Object.entries(CALLS).map(([name, asked]) => ({ name, asked, times: [] as number[] }))
   for (let i = 0; i < ROUNDS; i++) {
     line.update(`calls ${bar(i, ROUNDS)}`)

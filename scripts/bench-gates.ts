@@ -9,6 +9,7 @@ import { createClient } from '../node/client/transport.ts'
 import { useNativeCode } from '../node/crypto/native.ts'
 import { BenchCluster } from './bench/cluster.ts'
 import { conclude } from './bench/conclude.ts'
+import { awaitCountsIndex } from './bench/counts-index.ts'
 import { BATCH_EVENTS, crowdedEntry, entriesFor, GATE_RULES, releaseOf } from './bench/crowded-past.ts'
 import { highest, round, spread } from './bench/figures.ts'
 import { type Close, inFolder } from './bench/folder.ts'
@@ -134,6 +135,7 @@ async function measure(
   const { token, policyPath } = cluster.devnet
   const node = createClient(cluster.urls[0]!, { token })
   while (!(await node.call<{ closed: boolean }>('epoch.close')).closed);
+  await awaitCountsIndex((method, params) => node.call(method, params), line)
   const access = ['--rpc', cluster.urls[0]!, '--token', token, '--json']
   const { subject, commit } = releaseOf(0)
   line.update('running gates …')
