@@ -10,6 +10,7 @@ import {
 import { INDEX_MAX } from '../../src/limits.ts'
 import { WrongAnswer } from '../api/wrong-answer.ts'
 import { OperationError } from '../platform/operation-error.ts'
+import { pause } from './pause.ts'
 import { readReply } from './replies.ts'
 
 /** Makes a JSON-RPC call. All calls must go to the same node. */
@@ -36,15 +37,21 @@ export async function* epochPages(
   { questions, from, to }: Inquiry,
 ): AsyncGenerator<FetchedEpochs & { readonly reply: Json }> {
   const asked = { questions: [...questions], from: formatInstant(from), to: formatInstant(to) }
-  for (let next: number | undefined; ; ) {
-    const reply = await call('entry.complete', { ...asked, ...(next !== undefined && { next }) })
+  const request = (next?: number) => call('entry.complete', { ...asked, ...(next !== undefined && { next }) })
+  for (let [next, pending] = [-1, request()]; ; ) {
+    const reply = await pending
     const page = readReply(reply, pageOf)
-    yield { ...page, reply }
-    if (page.next === undefined) return
-    if (page.next <= (next ?? -1) || page.epochs.length + page.gone.length === 0) {
+    if (page.next === undefined) return yield { ...page, reply }
+    if (page.next <= next || page.epochs.length + page.gone.length === 0) {
       throw new WrongAnswer('Its pages of epochs do not advance.')
     }
     next = page.next
+    // The node makes the next page while the caller verifies this one. A caller that stops never awaits it.
+    pending = request(next)
+    pending.catch(() => {})
+    // Lets the request leave before the caller keeps the thread busy.
+    await pause(0)
+    yield { ...page, reply }
   }
 }
 

@@ -12,8 +12,11 @@ import { inTurns, nextTurn } from '../../platform/clock.ts'
 import type { Ports } from './ports.ts'
 import type { RowStore } from './row-store.ts'
 
-/** A page ends once it has reached one of these. Time matters while files are rebuilt. */
-const PAGE = { epochs: 512, bytes: 1_048_576, ms: 2_000 }
+/**
+ * A page ends once it has reached one of these. Time matters while files are rebuilt. With few epochs, a client verifies one
+ * page while the node makes the next.
+ */
+const PAGE = { epochs: 64, bytes: 1_048_576, ms: 2_000 }
 /** What reading an epoch costs beyond its result, in bytes. */
 const EPOCH_COST = 16_384
 /** What each further step of a few milliseconds costs, in bytes. */

@@ -121,8 +121,8 @@ export class RowsFile implements RowSource {
   readonly #record: EpochRecord
   readonly #read: ReadAt
   readonly #pages = new Map<number, Buffer>()
-  /** The row that was found last. */
-  #last: { readonly at: number; readonly place: RowPlace } | undefined
+  /** The rows that were found of the group that was used last, from its first row on. */
+  #group: { readonly first: number; readonly places: RowPlace[] } | undefined
 
   constructor(record: EpochRecord, read: ReadAt) {
     this.size = record.rows
@@ -165,12 +165,10 @@ export class RowsFile implements RowSource {
 
   #placeOf(wanted: number): RowPlace {
     const first = wanted - (wanted % GROUP_ROWS)
-    const last = this.#last
-    let { at, place } =
-      last && last.at >= first && last.at <= wanted ? last : { at: first, place: this.#firstOfGroup(first) }
-    for (; at < wanted; at++) place = this.#rowAt(place.end)
-    this.#last = { at, place }
-    return place
+    if (this.#group?.first !== first) this.#group = { first, places: [this.#firstOfGroup(first)] }
+    const { places } = this.#group
+    while (first + places.length <= wanted) places.push(this.#rowAt(places.at(-1)!.end))
+    return places[wanted - first]!
   }
 
   #firstOfGroup(at: number): RowPlace {
@@ -180,9 +178,13 @@ export class RowsFile implements RowSource {
 
   #rowAt(position: number): RowPlace {
     const keyAt = position + ROW_HEAD_BYTES
-    const head = this.#bytes(position, keyAt)
-    const postingsAt = keyAt + head.readUInt16BE()
-    return { keyAt, postingsAt, end: postingsAt + head.readUInt32BE(2) }
+    // A search passes many rows, so their heads are read in place unless they span two pages.
+    const offset = position % PAGE_BYTES
+    const page = this.#page((position - offset) / PAGE_BYTES)
+    const [head, at] =
+      offset + ROW_HEAD_BYTES <= page.length ? [page, offset] : [this.#bytes(position, keyAt), 0]
+    const postingsAt = keyAt + head.readUInt16BE(at)
+    return { keyAt, postingsAt, end: postingsAt + head.readUInt32BE(at + 2) }
   }
 
   #bytes(start: number, end: number): Buffer {
