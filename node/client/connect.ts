@@ -5,6 +5,7 @@ import { is, listOf, only, optional, type Shape, STRING } from '../../src/shape.
 import { OperationError } from '../platform/operation-error.ts'
 import { checkArguments } from './arguments.ts'
 import { NODE_PLATFORM } from './node-platform.ts'
+import { completeOlderNode } from './older-node.ts'
 import { readerOf } from './reader.ts'
 import type { LedgerReader } from './reader-types.ts'
 import type { Writer } from './record.ts'
@@ -32,10 +33,12 @@ const RECORDING_OPTIONS: Readonly<Record<keyof RecordingOptions, Shape>> = {
  */
 export async function connect(options: ConnectOptions): Promise<Ledger> {
   // The package brings a newer Node for `qat`, but a program runs on its own.
-  if (typeof URL.parse !== 'function' || typeof process.getBuiltinModule !== 'function') {
-    const message = `The client needs Node 20.18, 22.3 or newer, and this is ${process.version}. Upgrade Node.`
+  const [major, minor] = process.versions.node.split('.').map(Number) as [number, number]
+  if (major < 22 && !(major === 20 && minor >= 18)) {
+    const message = `The client needs Node 20.18, 22 or newer, and this is ${process.version}. Upgrade Node.`
     throw new OperationError('usage', message)
   }
+  completeOlderNode()
   checkArguments('connect', [options], { options: only({ ...READ_OPTIONS, ...RECORDING_OPTIONS }) })
   const session = await openSession(options, NODE_PLATFORM)
   return { ...readerOf(session), ...writerOf(session, { ...options }) }

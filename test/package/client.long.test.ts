@@ -41,7 +41,7 @@ describe('the package quantum-audit-client', function () {
     assert.deepEqual(globSync('node_modules/{.bin,node*}', { cwd: machine.home }), [])
   })
 
-  for (const version of ['20.18.0', '22.12.0', process.versions.node]) {
+  for (const version of ['20.18.0', '22.0.0', process.versions.node]) {
     it(`runs the README's example on Node ${version.split('.')[0]}`, async () => {
       const bin =
         version === process.versions.node

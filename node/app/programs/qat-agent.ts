@@ -13,6 +13,9 @@ import { EXIT, exitHelp } from '../../cli/exit.ts'
 import { useLogin } from '../../cli/logins.ts'
 import { Program } from '../../cli/program.ts'
 import { runAndExit } from '../../cli/run.ts'
+import { completeOlderNode } from '../../client/older-node.ts'
+
+completeOlderNode()
 
 /** What the commands of the agent can end with. */
 const EXITS = [EXIT.ok, EXIT.refused, EXIT.usage, EXIT.unreachable, EXIT.file, EXIT.internal]
