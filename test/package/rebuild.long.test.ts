@@ -1,7 +1,7 @@
 /** Packing in a checkout from which a node runs. */
 import assert from 'node:assert/strict'
 import { statSync } from 'node:fs'
-import { cp, symlink, writeFile } from 'node:fs/promises'
+import { cp, link, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { scratch } from '../cli/run-qat.ts'
@@ -20,7 +20,7 @@ describe('npm pack', function () {
   this.timeout(900_000)
   const { path } = scratch()
 
-  it('never removes a file that a running node reads, but those of earlier builds', async () => {
+  it('never removes or overwrites a file that a running node reads, but removes those of earlier builds', async () => {
     await snapshot(path('clone'))
     await symlink(join(ROOT, 'node_modules'), path('clone', 'node_modules'))
     await cp(join(ROOT, 'dist'), path('clone', 'dist'), { recursive: true })
@@ -28,12 +28,19 @@ describe('npm pack', function () {
     for (const name of stale) await writeFile(path('clone', 'dist', name), 'old')
     const isThere = (name: string) =>
       statSync(path('clone', 'dist', name), { throwIfNoEntry: false }) !== undefined
+    const inodes = () => READ_BY_NODES.map((name) => statSync(path('clone', 'dist', name)).ino)
+    // The links keep the old files, whose numbers could otherwise be used again.
+    for (const [i, name] of READ_BY_NODES.entries()) await link(path('clone', 'dist', name), path(`old-${i}`))
+    const before = inodes()
     const missed = new Set<string>()
     const timer = setInterval(() => {
       for (const name of READ_BY_NODES) if (!isThere(name)) missed.add(name)
     }, 50)
     await pack(await newMachine(path('user')), path('clone')).finally(() => clearInterval(timer))
     assert.deepEqual([...missed], [])
+    const after = inodes()
+    const overwritten = READ_BY_NODES.filter((_, i) => after[i] === before[i])
+    assert.deepEqual(overwritten, [])
     assert.deepEqual(stale.filter(isThere), [])
     assert.ok(isThere('quantum-audit-client/node/client/index.js'))
   })
