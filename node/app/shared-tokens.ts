@@ -15,6 +15,8 @@ import type { TokenRecord } from '../rpc/tokens.ts'
 export const TOKEN_REVOKED = 'dev.quantum-audit-trail.token.revoked.v1'
 
 const CHECK_MS = 1_000
+/** So many revoked tokens stay in the file, so that none of them is accepted again. */
+const REVOKED_KEPT = 32
 
 type Ports = Pick<Kernel, 'ledger' | 'clock' | 'logger' | 'outbox' | 'reader'>
 
@@ -32,6 +34,7 @@ export function followRevocations(file: TokenFile, kernel: Ports, size: () => nu
   async function check(): Promise<void> {
     for (const record of file.inForce()) {
       const { shared, sha256, name } = record
+      if (shared === 'revoked' && revoked.has(sha256)) continue
       const now = size()
       if (shared === undefined || (checked.get(record) ?? -1) >= now) continue
       if (await isRevoked(kernel, sha256)) {
@@ -39,7 +42,7 @@ export function followRevocations(file: TokenFile, kernel: Ports, size: () => nu
         revoked.add(sha256)
         file.tokens.replace(file.inForce().filter((each) => !revoked.has(each.sha256)))
         checked.set(record, Number.POSITIVE_INFINITY)
-        await file.change((records) => records.filter((each) => each.sha256 !== sha256))
+        await file.change((records) => withRevoked(records, revoked))
         kernel.logger.info({ token: name }, 'a shared token was revoked on all nodes')
         continue
       }
@@ -63,15 +66,24 @@ export function followRevocations(file: TokenFile, kernel: Ports, size: () => nu
         running = undefined
       })
   }
-  const timer = setInterval(start, CHECK_MS).unref()
+  const stop = kernel.clock.every(CHECK_MS, start)
   start()
   return async () => {
-    clearInterval(timer)
+    stop()
     await running
   }
 }
 
-async function isRevoked({ reader }: Ports, subject: string): Promise<boolean> {
+function withRevoked(records: readonly TokenRecord[], revoked: ReadonlySet<string>): TokenRecord[] {
+  const ended = records.filter(({ sha256 }) => revoked.has(sha256))
+  return [
+    ...records.filter((record) => !ended.includes(record)),
+    ...ended.slice(-REVOKED_KEPT).map((record) => ({ ...record, shared: 'revoked' as const })),
+  ]
+}
+
+/** Whether the ledger holds the revocation of the token with this SHA-256. */
+export async function isRevoked({ reader }: Pick<Ports, 'reader'>, subject: string): Promise<boolean> {
   let after: number | undefined
   do {
     const query = {

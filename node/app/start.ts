@@ -61,7 +61,7 @@ import { openFeatures } from './open-features.ts'
 import { keysMethod, ownKeys } from './own-keys.ts'
 import { noticeChanges, openReload, reloadMethod } from './reload.ts'
 import { settingsCheck } from './settings.ts'
-import { followRevocations } from './shared-tokens.ts'
+import { followRevocations, isRevoked } from './shared-tokens.ts'
 
 const TLS_EXPIRY = {
   use: 'tls',
@@ -416,7 +416,7 @@ async function startOnce(
     const server = await createServer({
       service: node,
       methods: [
-        ...tokenMethods(tokenFile, { clock: systemClock, logger }),
+        ...tokenMethods(tokenFile, { clock: systemClock, logger }, (sha256) => isRevoked(kernel, sha256)),
         reloadMethod(reload),
         keysMethod(() => ownKeys(dir, { ...config, rpc }, features)),
         ...opened.flatMap(({ methods = [] }) => methods),

@@ -7,12 +7,16 @@ export class TokenError extends QatError<'token-exists' | 'token-unknown' | 'las
 export const unrevoked = (records: readonly TokenRecord[]): TokenRecord[] =>
   records.filter(({ shared }) => shared !== 'revoked')
 
+export function revokedError({ name }: TokenRecord): TokenError {
+  const message = `The token ${JSON.stringify(name)} has been revoked. Ask its team to share a new one.`
+  return new TokenError('token-exists', message, { name })
+}
+
 /** Throws TokenError `token-exists`. */
 export function addToken(records: readonly TokenRecord[], added: TokenRecord): TokenRecord[] {
   const { name, sha256 } = added
-  if (records.some((record) => record.sha256 === sha256 && record.shared === 'revoked')) {
-    throw new TokenError('token-exists', `The token ${JSON.stringify(name)} has been revoked.`, { name })
-  }
+  if (records.some((record) => record.sha256 === sha256 && record.shared === 'revoked'))
+    throw revokedError(added)
   if (unrevoked(records).some((record) => record.name === name || record.sha256 === sha256)) {
     const message = `There is already a token ${JSON.stringify(name)}. Choose another name, or revoke it first.`
     throw new TokenError('token-exists', message, { name })

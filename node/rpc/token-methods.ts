@@ -9,7 +9,7 @@ import { type Method, method } from './method.ts'
 import { ROLES } from './roles.ts'
 import { params } from './schemas.ts'
 import type { TokenFile } from './token-file.ts'
-import { addToken, reachOf, revokeToken, unrevoked } from './token-list.ts'
+import { addToken, reachOf, revokedError, revokeToken, unrevoked } from './token-list.ts'
 import { type TokenRecord, tokensFromJson } from './tokens.ts'
 
 const { Optional } = Type
@@ -41,9 +41,11 @@ const TokenView = Type.Object({
   isPerson: Optional(Type.Boolean({ description: 'A user who has logged in at the identity provider' })),
 })
 
+/** @param isRevoked whether the ledger holds the revocation of a shared token, by its SHA-256 */
 export function tokenMethods(
   file: Pick<TokenFile, 'change' | 'list'>,
   { clock, logger }: { readonly clock: Pick<Clock, 'now'>; readonly logger: Pick<Logger, 'info'> },
+  isRevoked?: (sha256: string) => Promise<boolean>,
 ): readonly Method[] {
   return [
     method({
@@ -57,6 +59,7 @@ export function tokenMethods(
       async handle(given, { principal }) {
         const by = principal().name
         const [added] = tokensFromJson([given as unknown as Json])
+        if (added!.shared !== undefined && (await isRevoked?.(added!.sha256))) throw revokedError(added!)
         await file.change((records) => addToken(records, added!))
         logger.info({ by, token: added!.name, role: added!.role }, 'an admin added a token')
         return viewOf(added!)

@@ -25,7 +25,7 @@ export interface TokenRecord extends Account {
   readonly shared?: Sharing
 }
 
-/** A `revoked` token is invalid. Its record stays until the node has told the others. */
+/** A `revoked` token is invalid. Its record stays, so that the node tells the others, and does not accept it again. */
 export const SHARINGS = ['issued', 'accepted', 'revoked'] as const
 export type Sharing = (typeof SHARINGS)[number]
 

@@ -46,7 +46,14 @@ describe('a shared token', function () {
     assert.equal(await takes(issuer, token), false)
     await until(async () => !(await takes(up, token)))
     await cluster.start(down)
-    await tokenCommand(late, 'accept ci.share')
+    await cluster.settled()
+    const refused = await tokenCommand(late, 'accept ci.share')
+    assert.deepEqual([refused.code, /has been revoked/.test(refused.stderr)], [1, true], refused.stderr)
+    // Only the node can read the ledger, so its directory refuses the token once the node has seen it.
+    const inDirectory = () =>
+      qat(['auth', 'token', 'accept', 'ci.share', '--dir', cluster.folder(late)], { cwd: cluster.dir })
+    assert.match((await inDirectory()).stdout, /if the ledger holds its revocation/)
+    await until(async () => /has been revoked/.test((await inDirectory()).stderr))
     for (const node of [down, late]) await until(async () => !(await takes(node, token)))
     assert.equal((await tokenCommand(issuer, 'add ci --role submitter')).code, 0)
   })

@@ -207,7 +207,13 @@ async function accept(paths: readonly string[], options: Options): Promise<void>
   for (const record of records) await store(record as unknown as Record<string, Json>, options)
   const tokens = records.map(viewOf)
   if (options.json) printJson({ tokens })
-  else printText(`${placeOf(options)} now takes:\n\n${tokenTable(tokens)}`)
+  else if (options.dir === undefined) printText(`${placeOf(options)} now takes:\n\n${tokenTable(tokens)}`)
+  else {
+    printText(`Added to ${placeOf(options)}:\n\n${tokenTable(tokens)}\n`)
+    printText(
+      `The node drops a token within seconds if the ledger holds its revocation. To check: qat auth token list --dir ${shellWord(options.dir)}`,
+    )
+  }
 }
 
 async function list(options: Options): Promise<void> {
