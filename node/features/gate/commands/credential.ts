@@ -18,16 +18,22 @@ export async function gateToken({ rpc, token, key, oidc }: LogOptions): Promise<
   return githubToken(audience, process.env, QUESTION_MS)
 }
 
-/** How a node's refusal goes on after its reason. It knows only the one right that is missing, and a gate needs two. */
-const NODE_ADVICE = / (?:An admin can create a token|Its operator creates one|The rules in "jobs").*$/s
+/** Why a node has refused the credential. Its own message advises the one right that is missing, but a gate needs two. */
+function refusalOf(error: QatError): string | undefined {
+  if (error.code === 'unauthorized') return 'The gate has no token that this node knows.'
+  if (error.code === 'forbidden')
+    return `The credential lacks the permission ${JSON.stringify(error.facts.needs)}.`
+  if (isDenied(error)) return `The credential may not read ${error.facts.url}.`
+  return error.code === 'not-permitted' ? error.message : undefined
+}
 
 /** Throws `error`. If the credential lacks a right, its message names the role that has all that a gate needs. */
 export function adviseGateRole(error: unknown): never {
-  if (!(error instanceof QatError)) throw error
-  if (!isDenied(error) && !['unauthorized', 'forbidden', 'not-permitted'].includes(error.code)) throw error
-  error.message =
-    `${error.message.replace(NODE_ADVICE, '')} A gate reads all entries, and records its own requests and decisions. ` +
+  const refusal = error instanceof QatError ? refusalOf(error) : undefined
+  if (refusal === undefined) throw error
+  const message =
+    `${refusal} A gate reads all entries, and records its own requests and decisions. ` +
     'For a CI job, that is "role: gate" in its rule in "jobs". An admin creates such a token with: ' +
     'qat auth token add NAME --role gate'
-  throw error
+  throw Object.assign(error as QatError, { message })
 }
