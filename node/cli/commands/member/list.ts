@@ -65,24 +65,24 @@ async function list(options: Options): Promise<void> {
     ['Cosigners', cosignersText(membership)],
     ['Admins', `${adminQuorum} of ${admins.length} must sign a change`],
   ])
-  const rows = [...validators, ...learners, ...admins, ...submitters].map((member) =>
-    cells(member, options.rpc),
-  )
+  const rows = [...validators, ...learners, ...admins, ...submitters].map(cells)
   printText(`${facts}\n\n${table(COLUMNS, rows)}`)
+  const plain = [...validators, ...learners].filter(({ url }) => url.startsWith('http:'))
+  if (options.rpc.startsWith('https:') && plain.length > 0)
+    printNote(`\n${withoutTls(plain.map(({ name }) => name))}`)
 }
 
-function cells(member: Member, rpc: string): string[] {
+const withoutTls = (names: readonly string[]): string =>
+  `The records of ${names.join(', ')} have http://. If such a node now has "rpc.tls" in its qat.yaml, print its record with "qat ledger member record --kind node --dir DIR", and give that to "qat ledger member replace".`
+
+function cells(member: Member): string[] {
   const { name, kind, team } = member
   const key = keyId(isNode(member) ? member.nodeKey : member.key)
-  return [name, kind, team, key, about(member, rpc)]
+  return [name, kind, team, key, about(member)]
 }
 
-function about(member: Member, rpc: string): string {
-  if (isNode(member)) {
-    // A record that was signed before its node got a certificate does not know the scheme.
-    const url = rpc.startsWith('https:') ? member.url.replace(/^http:\/\//, '') : member.url
-    return [...member.addresses, url].join(' ')
-  }
+function about(member: Member): string {
+  if (isNode(member)) return [...member.addresses, member.url].join(' ')
   if (member.kind === 'admin') return '-'
   return `${member.types.join(' ')} from ${member.sources.join(' ')}`
 }

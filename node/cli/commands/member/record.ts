@@ -136,7 +136,10 @@ async function nodeRecord(options: Options): Promise<Member> {
     host !== undefined && peerPort !== undefined && rpcPort !== undefined
       ? addressesOf({ host, peerPort, rpcPort })
       : {}
-  return { ...found, ...moved, ...(team !== undefined && { team }) }
+  const placed = { ...found, ...moved, ...(team !== undefined && { team }) }
+  const { readNodeFolder } = await import('../../../folder/layout.ts')
+  const hasTls = found.url.startsWith('https:') || (await readNodeFolder(dir)).config.rpc.tls !== undefined
+  return hasTls ? { ...placed, url: placed.url.replace(/^http:/, 'https:') } : placed
 }
 
 const SPELLING = { peerPort: 'peer-port', rpcPort: 'rpc-port' } as const
