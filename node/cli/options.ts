@@ -106,9 +106,7 @@ export function rpcHostOption(): Option {
 }
 
 export function hybridOption(): Option {
-  const whom =
-    'for teams whose regulator (BSI, ANSSI) requires a classical signature in addition to a post-quantum one'
-  return new Option('--hybrid', `checkpoint certificates need Ed25519 signatures as well as ML-DSA: ${whom}`)
+  return new Option('--hybrid', 'checkpoint certificates need Ed25519 signatures as well as ML-DSA')
 }
 
 const LOOPBACK = '127.0.0.1'
