@@ -22,7 +22,7 @@ export interface VerifiedState {
   readonly cosigners: readonly string[]
   /** When a quorum had signed, in ms since 1970. */
   readonly signedMs: number
-  /** The fingerprint of the policy that the caller trusts. */
+  /** The SHA-256 of the policy that the caller trusts. */
   readonly policy: string
 }
 
@@ -148,11 +148,13 @@ const EXPLAINED = {
   incomplete: 'whose exceptions may be missing',
 } as const
 
-function label(found: Answer['found'], period: Period): Markup {
+/** @param isInline a sentence follows it */
+function label(found: Answer['found'], period: Period, isInline = false): Markup {
   const result = resultOf(found, period)
   const text = result === 'incomplete' ? '? Incomplete' : `${SIGNS[result]} ${FOUND[result]}`
   const until = result === 'evidence' ? untilText(period) : ''
-  return html`<span class="found ${result}">${text}</span>${until && html`<br><small>${until.trim()}</small>`}`
+  const below = isInline ? html` <small>${until.trim()}.</small>` : html`<br><small>${until.trim()}</small>`
+  return html`<span class="found ${result}">${text}</span>${until && below}`
 }
 
 /** The part before a colon. */
@@ -181,7 +183,7 @@ function section({ number, title, signOff, answers }: AnsweredControl, report: R
 ${answers.map(
   ({ question, found, text, plots, tables, lacks }) => html`<div class="answer">
 <h3>${question}</h3>
-<p>${label(found, report.period)} ${text}</p>
+<p>${label(found, report.period, true)} ${text}</p>
 ${gapNote(lacks, report)}
 ${plots.map(drawn)}
 ${tables.map((table) => drawnTable(table, report))}

@@ -120,8 +120,8 @@ function List({ view, text, linkToPage }: ListProps) {
       </Card>
       <p class="muted small">
         {hasMore && 'The node has more releases than these. Filter by subject to find older ones. '}
-        The node has selected these events. Everybody who may log gate events can record a decision, so check
-        who recorded it.
+        The node has selected these events. A successful pipeline is under Build, but can count as a test.
+        Everybody who may log gate events can record a decision, so check who recorded it.
       </p>
     </>
   )
