@@ -186,7 +186,10 @@ export interface Methods {
   }
   /** Gets the trust policy, which verifiers need. */
   readonly 'policy.get': {
-    readonly params: Record<string, never>
+    readonly params: {
+      /** The ledger's first policy, whose SHA-256 is its fingerprint */
+      readonly first?: boolean
+    }
     readonly result: {
       /** C2SP tlog-policy */
       readonly policy: string

@@ -1,12 +1,12 @@
 /** The ledger's fingerprint, for `qat status`. It is only the node's claim, unless a pinned policy confirms it. */
-import { equalBytes, utf8 } from '../../src/bytes.ts'
+import { equalBytes, fromUtf8, utf8 } from '../../src/bytes.ts'
 import { QatError } from '../../src/errors.ts'
 import { object } from '../../src/json.ts'
-import { cosignerName } from '../../src/ledger/membership.ts'
-import { fileHashOf, fingerprintDigits, inGroups, withChangeCount } from '../../src/notes/fingerprint.ts'
+import { firstPolicyOf, validatorsFingerprint } from '../../src/light/policy-history.ts'
+import { fileHashOf, inGroups, withChangeCount } from '../../src/notes/fingerprint.ts'
 import { type PinnedPolicy, pinnedPolicyOf } from '../client/pinned-policies.ts'
 import { ask, type Target } from '../client/rpc.ts'
-import { firstPolicyOf, genesisOf, verifyOrigin } from '../client/same-ledger.ts'
+import { genesisOf, verifyOrigin } from '../client/same-ledger.ts'
 import { printable, shellWord } from '../platform/text.ts'
 import { printWarning } from './output.ts'
 
@@ -26,11 +26,11 @@ export function offeredPolicy(node: Target, ledger: string): Promise<Offered | u
     const { policy } = object(await ask(node, 'policy.get'), 'The response')
     if (typeof policy !== 'string') return undefined
     const bytes = utf8(policy)
-    const genesis = isFirstPolicy(policy, ledger) ? undefined : await genesisOf(node)
-    const fingerprint = fingerprintDigits(genesis ? firstPolicyOf(genesis) : bytes)
+    const genesis = withChangeCount(policy, 0) === policy ? undefined : await genesisOf(node)
+    const fingerprint = validatorsFingerprint(genesis ? firstPolicyOf(genesis) : policy)
     const pinned = await orWarn('The fingerprint is not compared.', () => pinnedPolicyOf(ledger))
     const confirms = async ({ bytes, policy }: PinnedPolicy) => {
-      if (fingerprintDigits(bytes) !== fingerprint)
+      if (validatorsFingerprint(fromUtf8(bytes)) !== fingerprint)
         await verifyOrigin(node, policy, genesis ?? (await genesisOf(node)))
       return true
     }
@@ -38,15 +38,6 @@ export function offeredPolicy(node: Target, ledger: string): Promise<Offered | u
       pinned && (await orWarn('Your pinned policy does not confirm the fingerprint.', () => confirms(pinned)))
     return { bytes, fingerprint, pinned, isConfirmed: isConfirmed === true }
   })
-}
-
-/** Whether it counts no membership change, and has no witness but the validators. */
-function isFirstPolicy(policy: string, ledger: string): boolean {
-  const witnesses = [...policy.matchAll(/^witness \S+ (\S+)/gm)]
-  return (
-    withChangeCount(policy, 0) === policy &&
-    witnesses.every(([, key]) => key!.startsWith(cosignerName(ledger, '')))
-  )
 }
 
 async function orWarn<T>(consequence: string, read: () => Promise<T>): Promise<T | undefined> {
@@ -68,7 +59,7 @@ export function offeredJson(offered: Offered | undefined): {
 }
 
 export function offeredText(offered: Offered): string {
-  const present = fingerprintDigits(offered.bytes)
+  const present = validatorsFingerprint(fromUtf8(offered.bytes))
   const fileHash = fileHashOf(offered.bytes)
   return [
     `Fingerprint of the ledger, as this node reports it:\n  ${inGroups(offered.fingerprint)}`,
@@ -76,10 +67,10 @@ export function offeredText(offered: Offered): string {
     ...(present === offered.fingerprint
       ? []
       : [
-          `\nThe dashboard and new proof pages show that of its present validators and witnesses:\n  ${inGroups(present)}`,
+          `\nA proof without the ledger's history, such as an archive, shows that of its present validators:\n  ${inGroups(present)}`,
         ]),
-    ...(fileHash
-      ? [`\nThe SHA-256 of its present policy file, which pages of release 0.1.0 show:\n  ${fileHash}`]
+    ...(fileHash !== inGroups(offered.fingerprint)
+      ? [`\nThe SHA-256 of its present policy file, with any witnesses:\n  ${fileHash}`]
       : []),
   ].join('\n')
 }

@@ -3,12 +3,12 @@
  * of the ledger in the proof. Each is a file that other tools can read too.
  */
 
-import { mkdir, readdir, rm } from 'node:fs/promises'
+import { mkdir, readdir, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { equalBytes } from '../../src/bytes.ts'
+import { equalBytes, utf8 } from '../../src/bytes.ts'
 import { POLICY_BYTES_MAX } from '../../src/limits.ts'
 import { type Policy, parsePolicy } from '../../src/notes/policy.ts'
-import { createFile } from '../platform/durable-file.ts'
+import { createFile, replaceFile } from '../platform/durable-file.ts'
 import { configFolder, inFile, isAbsent, readFileInput, reasonOf } from '../platform/files.ts'
 import { OperationError } from '../platform/operation-error.ts'
 import { cleanPolicy, cleanPolicyBytes } from '../platform/policy-file.ts'
@@ -98,6 +98,7 @@ export async function pinPolicy(name: string, bytes: Uint8Array, policy: Policy)
   }
   try {
     await mkdir(folder, { recursive: true, mode: 0o700 })
+    await rm(fingerprintFile(path), { force: true })
     if (await createFile(path, bytes, 0o600)) return path
   } catch (cause) {
     throw new OperationError('file', `${path} could not be written: ${reasonOf(cause)}.`, { path }, { cause })
@@ -107,6 +108,26 @@ export async function pinPolicy(name: string, bytes: Uint8Array, policy: Policy)
   })
 }
 
+/** An update replaces the policy, from which the ledger's fingerprint then no longer follows. */
+const fingerprintFile = (path: string): string => `${path}.fingerprint`
+
+/** Notes the ledger's fingerprint beside a pinned policy. Throws OperationError `file`. */
+export async function keepFingerprint(path: string, digits: string): Promise<void> {
+  const file = fingerprintFile(path)
+  await replaceFile(file, utf8(`${digits}\n`)).catch((cause: unknown) => {
+    throw new OperationError(
+      'file',
+      `${file} could not be written: ${reasonOf(cause)}.`,
+      { path: file },
+      { cause },
+    )
+  })
+}
+
+export async function keptFingerprint(path: string): Promise<string | undefined> {
+  return /^[0-9a-f]{64}/.exec(await readFile(fingerprintFile(path), 'utf8').catch(() => ''))?.[0]
+}
+
 /** Throws OperationError `not-found` if no policy has this name. */
 export async function unpinPolicy(name: string): Promise<PinnedPolicy> {
   const found = (await pinnedPolicies()).find((pinned) => pinned.name === name)
@@ -114,6 +135,7 @@ export async function unpinPolicy(name: string): Promise<PinnedPolicy> {
     throw new OperationError('not-found', `No policy is pinned as ${name}. See: qat policy list`, { name })
   }
   await rm(found.path)
+  await rm(fingerprintFile(found.path), { force: true })
   await rm(treeDirectory(found.path), { recursive: true, force: true })
   return found
 }

@@ -5,6 +5,7 @@ import { zipSync } from 'fflate'
 import { utf8 } from '../../src/bytes.ts'
 import { BUNDLE_FILES } from '../../src/light/bundle.ts'
 import { type ProofFiles, pageDataOf } from '../../src/light/handed-proof.ts'
+import { type NodeCall, withPolicyHistory } from '../../src/light/policy-history.ts'
 import type { Proven } from '../../src/light/verify.ts'
 import { opensslSuite } from '../crypto/openssl.ts'
 import { draftOf, syncFolder, writeDurably } from '../platform/durable-file.ts'
@@ -25,6 +26,7 @@ export function formOf(path: string): 'folder' | 'zip' | 'html' {
  * file.
  * @param onProven gets each verified entry, and throws if it is not what the caller has asked for
  * @param renew for the verification with `trusted`
+ * @param call asks a node for the history of a page's policy
  */
 export async function writeProof(
   path: string,
@@ -33,6 +35,7 @@ export async function writeProof(
   trusted?: Uint8Array,
   onProven?: (proven: Proven) => void,
   renew?: Verifying['renew'],
+  call?: NodeCall,
 ): Promise<VerifiedLeaves> {
   const draft = draftOf(path)
   const parent = dirname(draft)
@@ -41,7 +44,7 @@ export async function writeProof(
     if (formOf(path) === 'folder') {
       await mkdir(draft)
       for (const [name, bytes] of Object.entries(files)) await writeDurably(join(draft, name), bytes)
-    } else await writeDurably(draft, await fileOf(path, files))
+    } else await writeDurably(draft, await fileOf(path, files, call))
     const verified = await check(draft, ids, files[BUNDLE_FILES.policy]!, onProven)
     if (trusted) await check(draft, ids, trusted, undefined, renew)
     await rename(draft, path)
@@ -54,10 +57,10 @@ export async function writeProof(
   }
 }
 
-async function fileOf(path: string, files: ProofFiles): Promise<Uint8Array> {
+async function fileOf(path: string, files: ProofFiles, call?: NodeCall): Promise<Uint8Array> {
   // With a fixed time, the same files always give the same archive.
   if (formOf(path) === 'zip') return zipSync(files, { level: 6, mtime: new Date(1980, 0, 1) })
-  return utf8(await fillProofPage(pageDataOf(files)))
+  return utf8(await fillProofPage(await withPolicyHistory(pageDataOf(files), call)))
 }
 
 async function check(

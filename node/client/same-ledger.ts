@@ -5,10 +5,12 @@ import { QatError } from '../../src/errors.ts'
 import { array, object, text } from '../../src/json.ts'
 import { type Genesis, readGenesis } from '../../src/ledger/genesis.ts'
 import { policyOf } from '../../src/ledger/membership.ts'
+import { validatorsFingerprint } from '../../src/light/policy-history.ts'
+import { withoutWitnesses } from '../../src/light/with-witnesses.ts'
 import { HASH_BYTES } from '../../src/limits.ts'
 import { verifyInclusion } from '../../src/merkle/verify.ts'
 import { claimsQuorum, verifyCertificate } from '../../src/notes/certificate.ts'
-import { fingerprintDigits, withChangeCount } from '../../src/notes/fingerprint.ts'
+import { withChangeCount } from '../../src/notes/fingerprint.ts'
 import { type Policy, parsePolicy, printPolicy } from '../../src/notes/policy.ts'
 import { opensslSuite } from '../crypto/openssl.ts'
 import { walkMembers, walkPolicy } from './policy-walk.ts'
@@ -25,9 +27,6 @@ export async function genesisOf(node: Target): Promise<Genesis> {
     readGenesis(fromBase64(String(object(reply, 'Genesis').genesis))),
   )
 }
-
-export const firstPolicyOf = ({ parameters, membership }: Genesis): Uint8Array =>
-  utf8(printPolicy(policyOf(parameters.ledger, membership)))
 
 /**
  * Verifies that the ledger of a trusted policy began with this genesis block. A chain of changes would not show that: anybody
@@ -51,49 +50,64 @@ export async function verifyOrigin(node: Target, trusted: Policy, genesis: Genes
 
 /**
  * Why a policy is not known to be one of the ledger with this fingerprint, and what to do. Undefined if it is.
- * @param fingerprint of the ledger, or of one of its policies, or the SHA-256 of one
- * @param node is asked only if the validators differ, and is not trusted
+ * @param fingerprint of the ledger, or the SHA-256 of one of its policies
+ * @param node is called only if the validators differ, and is not trusted
  */
-export async function doubtAbout(
-  policy: Uint8Array,
+export async function fingerprintMismatch(
+  policy: string,
   fingerprint: string,
-  node: Target | undefined,
+  node: () => Promise<Target | undefined>,
 ): Promise<string | undefined> {
-  if (hasHash(policy, fingerprint)) return undefined
-  const given = new TextDecoder().decode(policy)
-  for (let count = 0; count <= COUNTS_MAX; count++)
-    if (toHex(sha256(utf8(withChangeCount(given, count)))) === fingerprint) return undefined
-  if (!node) {
+  for (const form of new Set([policy, withoutWitnesses(policy)])) {
+    if (hasHash(form, fingerprint)) return undefined
+    for (let count = 0; count <= COUNTS_MAX; count++)
+      if (toHex(sha256(utf8(withChangeCount(form, count)))) === fingerprint) return undefined
+  }
+  const target = await node()
+  if (!target) {
     return 'It is the policy of another ledger, or of a time with other validators. To find out which, add --rpc with the address of a node.'
   }
   try {
-    return await doubtByHistory(policy, fingerprint, node)
+    return await mismatchByHistory(policy, fingerprint, target)
   } catch (error) {
     if (!(error instanceof QatError)) throw error
-    return `${node.rpc} has not shown that it is from a time with other validators. ${error.message}`
+    return `${target.rpc} has not shown that it is from a time with other validators. ${error.message}`
   }
 }
 
-const hasHash = (policy: Uint8Array, fingerprint: string): boolean =>
-  toHex(sha256(policy)) === fingerprint || fingerprintDigits(policy) === fingerprint
+/** The first policy of the ledger that `policy` is of. Undefined if the node's ledger has never had it. Throws a QatError. */
+export async function verifiedFirstPolicy(node: Target, policy: string): Promise<string | undefined> {
+  const { genesis, history } = await historyAt(node)
+  const own = withoutWitnesses(policy)
+  if (!history.includes(own)) return undefined
+  await verifyOrigin(node, parsePolicy(own), genesis)
+  return history[0]
+}
 
-async function doubtByHistory(
-  policy: Uint8Array,
+const hasHash = (policy: string, fingerprint: string): boolean =>
+  toHex(sha256(utf8(policy))) === fingerprint || validatorsFingerprint(policy) === fingerprint
+
+/** The policies that follow from the node's genesis block, oldest first. */
+async function historyAt(node: Target): Promise<{ genesis: Genesis; history: string[] }> {
+  const genesis = await genesisOf(node)
+  const { memberships } = await walkMembers(node, genesis)
+  const { ledger } = genesis.parameters
+  return { genesis, history: memberships.map((membership) => printPolicy(policyOf(ledger, membership))) }
+}
+
+async function mismatchByHistory(
+  policy: string,
   fingerprint: string,
   node: Target,
 ): Promise<string | undefined> {
-  const genesis = await genesisOf(node)
-  const { memberships } = await walkMembers(node, genesis)
-  const history = memberships.map((membership) =>
-    printPolicy(policyOf(genesis.parameters.ledger, membership)),
-  )
-  const trusted = history.findIndex((each) => hasHash(utf8(each), fingerprint))
-  const given = history.indexOf(new TextDecoder().decode(policy))
+  const { genesis, history } = await historyAt(node)
+  const trusted = history.findIndex((each) => hasHash(each, fingerprint))
+  const given = history.indexOf(withoutWitnesses(policy))
   if (trusted < 0) {
     return `No policy of the ledger at ${node.rpc} has your fingerprint, unless it is one with witnesses. Check the digits with an admin.`
   }
   if (given < 0) {
-    return 'The ledger with your fingerprint has never had this policy, unless somebody has added witnesses to it. Ask an admin for the file.'
+    return 'The ledger with your fingerprint has never had this policy, unless somebody has edited it. Ask an admin for the file.'
   }
   if (given < trusted) await verifyOrigin(node, parsePolicy(history[trusted]!), genesis)
   return undefined

@@ -1,10 +1,12 @@
 /** The ledger's JSON-RPC methods, in one table. */
 import { type Static, Type } from 'typebox'
-import { toBase64 } from '../../src/bytes.ts'
+import { fromBase64, toBase64 } from '../../src/bytes.ts'
 import type { JsonObject } from '../../src/json.ts'
 import { entryFromJson } from '../../src/ledger/entry.ts'
 import { fillIn } from '../../src/ledger/filled-in.ts'
 import { keyIdsOf, readForeignEnvelope, withKeyIds } from '../../src/ledger/foreign-envelope.ts'
+import { readGenesis } from '../../src/ledger/genesis.ts'
+import { firstPolicyOf } from '../../src/light/policy-history.ts'
 import { errorObject, publicError, rpcError } from '../api/errors.ts'
 import { OBSERVER_WAIT_MS_MAX, QUERY_LIMIT_DEFAULT, WAIT_MS_DEFAULT } from '../api/limits.ts'
 import type { Submission } from '../api/results.ts'
@@ -198,12 +200,19 @@ export function ledgerMethods(service: LedgerService): readonly Method[] {
     method({
       name: 'policy.get',
       summary: 'Gets the trust policy, which verifiers need.',
-      params: s.params({}),
+      params: s.params({
+        first: Type.Optional(
+          Type.Boolean({ description: "The ledger's first policy, whose SHA-256 is its fingerprint" }),
+        ),
+      }),
       result: s.Policy,
       errors: [],
       needs: 'read',
       reads: true,
-      handle: () => ({ policy: service.view().policy }),
+      handle({ first }) {
+        const { policy, genesis } = service.view()
+        return { policy: first ? firstPolicyOf(readGenesis(fromBase64(genesis.genesis))) : policy }
+      },
     }),
     method({
       name: 'policy.updates',

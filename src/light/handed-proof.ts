@@ -19,6 +19,8 @@ import { type Inflate, readZip } from './zip.ts'
 export const SET_FILE = 'proofs.json'
 /** The file that ties a proof to saved checkpoints and time stamps (anchors.ts). */
 export const ANCHORS_FILE = 'anchors.json'
+/** Only a page has these, and only the page reads them (policy-history.ts). */
+export const HISTORY_FILES = { firstPolicy: 'first-policy', firstUpdates: 'first-updates' } as const
 /** Of an archive or a page. A page contains a proof set and the code that verifies it. */
 export const HANDED_BYTES_MAX = 2 * PROOF_SET_BYTES_MAX
 
@@ -119,6 +121,8 @@ export function unpackPageData(data: string): ProofFiles {
     moreUpdates = [],
     anchors,
     complete,
+    firstPolicy,
+    firstUpdates,
   } = object(parseJson(data, HANDED_BYTES_MAX), 'The data of the page')
   if (typeof policy !== 'string' || proofs === undefined) {
     throw new FormatError('bad-proof', 'The page lacks its proofs or its policy.')
@@ -134,6 +138,8 @@ export function unpackPageData(data: string): ProofFiles {
     ...Object.fromEntries(more.map((bytes, i) => [MORE_UPDATE_FILES[i]!, bytes])),
     ...(typeof anchors === 'string' && { [ANCHORS_FILE]: utf8(anchors) }),
     ...(complete !== undefined && { [COMPLETE_FILE]: canonicalJson(complete) }),
+    ...(typeof firstPolicy === 'string' && { [HISTORY_FILES.firstPolicy]: utf8(firstPolicy) }),
+    ...(typeof firstUpdates === 'string' && { [HISTORY_FILES.firstUpdates]: utf8(firstUpdates) }),
   }
 }
 

@@ -15,6 +15,9 @@ export interface ProofPageData {
   readonly anchors?: string
   /** The content of `complete.json`, in a proof of completeness. */
   readonly complete?: JsonObject
+  /** These two let the page show the ledger's fingerprint after a change of validators (policy-history.ts). */
+  readonly firstPolicy?: string
+  readonly firstUpdates?: string
 }
 
 /** The element with the data, as page.html has it. */

@@ -1,6 +1,7 @@
 /** Adds outside witnesses to the policy of a ledger, so that its own validators alone can no longer satisfy it. */
-import { type Policy, type PolicyWitness, readBack } from '../notes/policy.ts'
+import { type Policy, type PolicyWitness, parsePolicy, printPolicy, readBack } from '../notes/policy.ts'
 import { COSIGNATURE_TYPE } from '../notes/vkey.ts'
+import { outsideWitnesses } from './next-policy.ts'
 
 /** No member of a ledger can have these names, because they contain a slash. */
 const WITNESSES_GROUP = 'witnesses/outside'
@@ -24,4 +25,25 @@ export function withWitnesses(policy: Policy, witnesses: readonly PolicyWitness[
     groups: [...policy.groups, outside, both],
     quorum: BOTH_GROUP,
   })
+}
+
+/** Undoes `withWitnesses` in the text of a policy. A text of any other form, which could demand less, stays as it is. */
+export function withoutWitnesses(text: string): string {
+  try {
+    const policy = parsePolicy(text)
+    const names = outsideWitnesses(policy)
+    const [outside, both] = [WITNESSES_GROUP, BOTH_GROUP].map((group) =>
+      policy.groups.find(({ name }) => name === group),
+    )
+    const own: Policy = {
+      logs: policy.logs,
+      witnesses: policy.witnesses.filter(({ name }) => !names.has(name)),
+      groups: policy.groups.filter((group) => group !== outside && group !== both),
+      quorum: both?.members[0] ?? policy.quorum,
+    }
+    const added = policy.witnesses.filter(({ name }) => names.has(name))
+    return printPolicy(withWitnesses(own, added, outside?.threshold ?? 0)) === text ? printPolicy(own) : text
+  } catch {
+    return text
+  }
 }

@@ -21,10 +21,7 @@ export function fingerprintDigits(policy: Uint8Array): string {
 /** People compare fingerprints by eye, so commands and pages must show the same text. */
 export const fingerprintOf = (policy: Uint8Array): string => inGroups(fingerprintDigits(policy))
 
-/** What releases up to 0.1.0 showed as the fingerprint, if that is another: the SHA-256 of the file. */
-export function fileHashOf(policy: Uint8Array): string | undefined {
-  const digits = toHex(sha256(policy))
-  return digits === fingerprintDigits(policy) ? undefined : inGroups(digits)
-}
+/** The SHA-256 of the file, which also covers its witnesses. Releases up to 0.1.0 showed it as the fingerprint. */
+export const fileHashOf = (policy: Uint8Array): string => inGroups(toHex(sha256(policy)))
 
 export const inGroups = (digits: string): string => digits.match(/.{8}/g)!.join(' ')

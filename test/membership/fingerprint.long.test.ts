@@ -1,11 +1,18 @@
 /** The fingerprint of a ledger whose validators change. */
 import assert from 'node:assert/strict'
-import { writeFile } from 'node:fs/promises'
+import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { opensslSuite } from '../../node/crypto/openssl.ts'
 import { toHex, utf8 } from '../../src/bytes.ts'
 import { sha256 } from '../../src/crypto/hash.ts'
+import { fingerprintToConfirm, type PolicyHistory } from '../../src/light/policy-history.ts'
+import { readProofPage } from '../../src/light/proof-page.ts'
+import { withWitnesses } from '../../src/light/with-witnesses.ts'
+import { cosignatureKey } from '../../src/notes/cosignature.ts'
 import { fingerprintDigits, withChangeCount } from '../../src/notes/fingerprint.ts'
+import { parsePolicy, printPolicy } from '../../src/notes/policy.ts'
 import { qat } from '../cli/run-qat.ts'
+import { signerOf } from '../ledger/fixture.ts'
 import { startCluster, type TestCluster } from '../support/cluster.ts'
 
 describe('the fingerprint of a ledger', function () {
@@ -49,6 +56,45 @@ describe('the fingerprint of a ledger', function () {
     assert.equal(pinned.code, 0, pinned.stderr)
     const { fingerprint, fingerprintIsPinned } = (await run('status --json', readers)).json()[0]!
     assert.deepEqual([fingerprint, fingerprintIsPinned], [hashOf(first), true])
+  })
+
+  it('stays in the list of pins, whichever policy was pinned or updated', async () => {
+    const listed = async () => (await run('policy list --json', readers, false)).json()[0]!
+    assert.equal((await run('policy pin a later --json')).json()[0]!.ledgerFingerprint, hashOf(first))
+    const { fingerprint, ledgerFingerprint } = await listed()
+    assert.deepEqual([fingerprint, ledgerFingerprint], [hashOf(later), hashOf(first)])
+
+    const { file } = (await run('policy pin a first --json', ++readers, false)).json()[0]!
+    assert.equal((await run(`policy update --policy ${file}`, readers)).code, 0)
+    assert.equal((await listed()).changes, 1)
+    const { stdout, stderr } = await run('policy list', readers, false)
+    assert.deepEqual([stdout.includes(hashOf(first)), stderr], [true, ''])
+
+    await run('policy pin a later', ++readers, false)
+    assert.equal((await listed()).ledgerFingerprint, undefined)
+    assert.match((await run('policy list', readers)).stderr, /only if its validators have never changed/)
+  })
+
+  it('confirms a policy with witnesses, but not one that they can satisfy alone', async () => {
+    const key = cosignatureKey('witness.example', signerOf('ML-DSA-44', 91).publicKey)
+    const strict = printPolicy(withWitnesses(parsePolicy(later), [{ name: 'north', key }], 1))
+    await writeFile(join(cluster.dir, 'strict'), strict)
+    const pinned = await run(`policy pin a strict --fingerprint ${hashOf(first)} --json`)
+    assert.equal(pinned.json()[0]!.ledgerFingerprint, hashOf(first))
+    assert.match(pinned.stderr, /does not cover the keys of the witnesses north/)
+    await writeFile(join(cluster.dir, 'either'), strict.replace('and/validators 2', 'and/validators 1'))
+    assert.equal((await run(`policy pin a either --fingerprint ${hashOf(first)}`)).code, 1)
+  })
+
+  it('is derived from the history in a proof page, but only for the policy to which that leads', async () => {
+    assert.equal((await run('prove --subject web --out history.html --policy later')).code, 0)
+    const page = await readFile(join(cluster.dir, 'history.html'), 'utf8')
+    const history = JSON.parse(readProofPage(page)!) as PolicyHistory
+    assert.equal(await fingerprintToConfirm(opensslSuite, later, history), hashOf(first))
+    const weak = later.replace(/^(group \S+) \d/m, '$1 1')
+    assert.notEqual(await fingerprintToConfirm(opensslSuite, weak, history), hashOf(first))
+    const unchanged = { ...history, firstUpdates: 'AAA=' }
+    assert.notEqual(await fingerprintToConfirm(opensslSuite, later, unchanged), hashOf(first))
   })
 
   it('recognizes an earlier policy by the hash of a later one', async () => {

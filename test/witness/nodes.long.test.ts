@@ -10,7 +10,7 @@ import type { JsonObject } from '../../src/json.ts'
 import { bundleFromTexts } from '../../src/light/bundle.ts'
 import { outsideWitnesses } from '../../src/light/next-policy.ts'
 import { verifyBundle } from '../../src/light/verify.ts'
-import { fingerprintOf } from '../../src/notes/fingerprint.ts'
+import { fileHashOf, fingerprintOf } from '../../src/notes/fingerprint.ts'
 import { parsePolicy } from '../../src/notes/policy.ts'
 import { printVkey } from '../../src/notes/vkey.ts'
 import { qat } from '../cli/run-qat.ts'
@@ -67,9 +67,10 @@ describe('a node with outside witnesses', function () {
     assert.equal(status, 'final')
     const { files, bundle } = await prove('alpha', id)
     assert.equal(files.policy, strict)
-    // The proof page shows the fingerprint of the proof's policy, and the dashboard that of `strict`.
+    // Witnesses do not change the ledger's fingerprint.
     const { stdout } = await qat(['status', '--rpc', cluster.url('alpha')])
-    assert.ok(stdout.includes(fingerprintOf(utf8(files.policy))), stdout)
+    assert.ok(stdout.includes(`reports it:\n  ${fingerprintOf(utf8(cluster.policy))}`), stdout)
+    assert.ok(stdout.includes(fileHashOf(utf8(strict))), stdout)
     assert.deepEqual([...outsideWitnesses(parsePolicy(strict))], [NORTH, SOUTH])
     for (const policy of [strict, cluster.policy]) {
       const verdict = await verifyBundle(opensslSuite, { ...bundle, policy: utf8(policy) })

@@ -1,12 +1,16 @@
 /** `qat policy pin`, `list` and `unpin`: the policies that this user trusts. */
 
 import type { Command } from 'commander'
-import { toHex } from '../../../src/bytes.ts'
+import { fromUtf8, toHex } from '../../../src/bytes.ts'
 import { sha256 } from '../../../src/crypto/hash.ts'
-import { policySequence } from '../../../src/light/next-policy.ts'
+import { QatError } from '../../../src/errors.ts'
+import { outsideWitnesses, policySequence } from '../../../src/light/next-policy.ts'
+import { validatorsFingerprint } from '../../../src/light/policy-history.ts'
 import { POLICY_BYTES_MAX } from '../../../src/limits.ts'
-import { fingerprintDigits, fingerprintOf, inGroups } from '../../../src/notes/fingerprint.ts'
+import { fileHashOf, inGroups } from '../../../src/notes/fingerprint.ts'
 import {
+  keepFingerprint,
+  keptFingerprint,
   originsOf,
   type PinnedPolicy,
   pinnedPolicies,
@@ -16,15 +20,16 @@ import {
   unpinPolicy,
 } from '../../client/pinned-policies.ts'
 import { copyTree, treeDirectory } from '../../client/policy-tree.ts'
-import { doubtAbout } from '../../client/same-ledger.ts'
+import type { Target } from '../../client/rpc.ts'
+import { fingerprintMismatch, verifiedFirstPolicy } from '../../client/same-ledger.ts'
 import { readInput, reasonOf } from '../../platform/files.ts'
 import { OperationError } from '../../platform/operation-error.ts'
 import { cleanPolicyBytes } from '../../platform/policy-file.ts'
-import { factSheet, table } from '../../platform/text.ts'
-import { nodeAddresses } from '../choose-node.ts'
+import { factSheet, shellWord, table } from '../../platform/text.ts'
+import { RpcOnUseOption, readyNode } from '../choose-node.ts'
 import { confirm } from '../confirm.ts'
-import { type GlobalOptions, memberName, optionalRpcOption, tokenOption } from '../options.ts'
-import { printJson, printText } from '../output.ts'
+import { type GlobalOptions, memberName, tokenOption } from '../options.ts'
+import { printJson, printText, printWarning } from '../output.ts'
 import { quorumText } from '../text/change.ts'
 
 interface PinOptions extends GlobalOptions {
@@ -52,6 +57,9 @@ const LIST_HELP = `
 Examples:
   qat policy list
   qat policy list --json
+
+In --json, "ledgerFingerprint" is the ledger's fingerprint, and "fingerprint"
+the SHA-256 of the file.
 `
 
 const UNPIN_HELP = `
@@ -66,7 +74,7 @@ export function addPinCommands(policy: Command): void {
     .argument('<file>', "the ledger's trust policy from somebody you trust")
     .description('pin a trust policy')
     .option('--fingerprint <sha256>', 'refuse the file unless it belongs to the ledger with this fingerprint')
-    .addOption(optionalRpcOption().argParser(nodeIfUsable))
+    .addOption(new RpcOnUseOption())
     .addOption(tokenOption())
     .addHelpText('after', PIN_HELP)
     .action(async (name: string, file: string, _options, command: Command) =>
@@ -89,69 +97,101 @@ export function addPinCommands(policy: Command): void {
     })
 }
 
-/** Pinning rarely needs a node, so an unusable QAT_RPC counts as none. */
-function nodeIfUsable(value: string): string {
-  try {
-    return nodeAddresses('--rpc')(value)
-  } catch (error) {
-    if (value === process.env.QAT_RPC) return ''
-    throw error
-  }
-}
-
 async function pin(name: string, file: string, options: PinOptions): Promise<void> {
   const saved = await readInput(file, POLICY_BYTES_MAX)
   const policy = readPolicy(file, saved)
   const bytes = cleanPolicyBytes(saved)
+  const text = fromUtf8(bytes)
   const expected = options.fingerprint === undefined ? undefined : fingerprintIn(options.fingerprint)
-  const { rpc, token } = options
-  const node = rpc ? { rpc, ...(token !== undefined && { token }) } : undefined
-  const doubt = expected === undefined ? undefined : await doubtAbout(bytes, expected, node)
-  if (doubt !== undefined) {
-    const fingerprint = fingerprintDigits(bytes)
-    const message = `${file} has the fingerprint ${fingerprint}, not the one that you gave. Nothing was pinned. ${doubt}`
+  const mismatch = expected && (await fingerprintMismatch(text, expected, () => nodeOf(options)))
+  if (mismatch) {
+    const fingerprint = toHex(sha256(bytes))
+    const message = `${file} has the SHA-256 ${fingerprint}, not the fingerprint that you gave. Nothing was pinned. ${mismatch}`
     throw new OperationError('verification-failed', message, { fingerprint })
   }
+  const ofLedger = policySequence(policy)
+    ? await fingerprintAtNode(text, options)
+    : validatorsFingerprint(text)
+  const shown = inGroups(ofLedger ?? expected ?? validatorsFingerprint(text))
+  const fileHash = fileHashOf(bytes)
   const facts = factSheet([
     ['Ledger', originsOf(policy).join(', ')],
     ['Quorum', quorumText(policy)],
-    ['Fingerprint', expected === undefined ? fingerprintOf(bytes) : inGroups(expected)],
+    ['Fingerprint', shown],
+    ['SHA-256', fileHash === shown ? undefined : fileHash],
   ])
   if (expected === undefined && file !== '-' && process.stdin.isTTY === true) {
     process.stderr.write(`${facts}\n\n`)
     await confirm('Did somebody you trust tell you this fingerprint?', 'Nothing was pinned.')
   }
   const path = await pinPolicy(name, bytes, policy)
+  if (ofLedger !== undefined) await keepFingerprint(path, ofLedger)
   await copyTree(file, path).catch((cause: unknown) => {
     const message = `The policy is pinned, but ${treeDirectory(file)} could not be copied: ${reasonOf(cause)}. For older proofs, run: qat policy update --policy ${path}`
     throw new OperationError('file', message, { path: treeDirectory(path) }, { cause })
   })
-  if (options.json) printJson(pinnedJson({ name, path, bytes, policy }))
+  const witnesses = [...outsideWitnesses(policy)]
+  if (witnesses.length > 0 && expected !== undefined && inGroups(expected) !== fileHash) {
+    printWarning(
+      `The ledger's fingerprint does not cover the keys of the witnesses ${witnesses.join(', ')}. To confirm them, compare the file's SHA-256.`,
+    )
+  }
+  if (options.json) printJson(await pinnedJson({ name, path, bytes, policy }))
   else printText(`${facts}\nPinned       ${name}, in ${path}`)
+}
+
+async function nodeOf({ rpc, token }: PinOptions): Promise<Target | undefined> {
+  if (rpc === undefined) return undefined
+  return { rpc: await readyNode(rpc), ...(token !== undefined && { token }) }
+}
+
+/** The fingerprint of the policy's ledger, if a node proves it. Pinning does not depend on that. */
+async function fingerprintAtNode(policy: string, options: PinOptions): Promise<string | undefined> {
+  try {
+    const node = await nodeOf(options)
+    const first = node && (await verifiedFirstPolicy(node, policy))
+    return first && validatorsFingerprint(first)
+  } catch (error) {
+    if (error instanceof QatError) return undefined
+    throw error
+  }
+}
+
+async function ledgerFingerprintOf({ path, bytes, policy }: PinnedPolicy): Promise<string | undefined> {
+  return policySequence(policy) ? keptFingerprint(path) : validatorsFingerprint(fromUtf8(bytes))
 }
 
 async function list({ json }: GlobalOptions): Promise<void> {
   const pinned = await pinnedPolicies()
-  if (json) for (const each of pinned) printJson(pinnedJson(each))
+  if (json) for (const each of pinned) printJson(await pinnedJson(each))
   else if (pinned.length === 0) {
     printText(`No policy is pinned in ${policiesFolder()}. To pin one: qat policy pin NAME FILE`)
   } else {
-    const rows = pinned.map(({ name, path, bytes, policy }) => [
+    const known = await Promise.all(pinned.map(ledgerFingerprintOf))
+    const rows = pinned.map(({ name, path, bytes, policy }, i) => [
       name,
       originsOf(policy).join(', '),
-      toHex(sha256(bytes)),
+      known[i] ?? validatorsFingerprint(fromUtf8(bytes)),
       path,
     ])
     printText(table(['NAME', 'LEDGER', 'FINGERPRINT', 'FILE'], rows))
+    for (const { name, path } of pinned.filter((_, i) => known[i] === undefined)) {
+      printWarning(
+        `The fingerprint of ${name} is the ledger's only if its validators have never changed. To find out, run: qat policy pin ${name} ${shellWord(path)} --rpc URL`,
+      )
+    }
   }
 }
 
-function pinnedJson({ name, path, bytes, policy }: PinnedPolicy) {
+async function pinnedJson(pinned: PinnedPolicy) {
+  const { name, path, bytes, policy } = pinned
   const changes = policySequence(policy)
+  const ledgerFingerprint = await ledgerFingerprintOf(pinned)
   return {
     name,
     ledgers: originsOf(policy),
-    fingerprint: toHex(sha256(bytes)),
+    fingerprint: toHex(sha256(bytes)), // of the file, as in earlier releases
+    ...(ledgerFingerprint !== undefined && { ledgerFingerprint }),
     ...(changes !== undefined && { changes }),
     file: path,
   }

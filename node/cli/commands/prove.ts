@@ -170,6 +170,7 @@ async function prove(spelled: readonly string[], options: Options): Promise<void
     trusted && utf8(printPolicy(trusted)),
     confirm,
     renew,
+    (method, params) => ask(options, method, params),
   )
   const { proven } = leaves.at(-1)!
   const asOf = proofAsOf(proven, Date.now())!

@@ -32,8 +32,8 @@ Examples:
 
 The ledger's fingerprint is the SHA-256 of its first trust policy, and never
 changes. It is the node's claim, unless it matches a policy that you have
-pinned. If the validators or witnesses differ from those of that policy, the
-command also shows the fingerprint of the present ones.
+pinned. After a membership change, or with witnesses, the command also shows the
+SHA-256 of the present policy, which release 0.1.0 called the fingerprint.
 `
 
 export function addStatusCommand(program: Command): void {

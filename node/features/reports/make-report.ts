@@ -1,7 +1,7 @@
 /** Makes a report: reads and verifies the ledger, and answers the questions. Runs in Node and in browsers. */
 import { toHex, utf8 } from '../../../src/bytes.ts'
 import type { LogToRead } from '../../../src/light/open-log.ts'
-import { fingerprintOf } from '../../../src/notes/fingerprint.ts'
+import { fileHashOf } from '../../../src/notes/fingerprint.ts'
 import { atOneCheckpoint, type Range, readPeriod, withHistory } from '../../history/read-period.ts'
 import type { RecordedEvent } from '../../history/recorded-event.ts'
 import type { Narrowing } from '../../history/selection.ts'
@@ -53,7 +53,7 @@ export async function makeReport(
     root: toHex(checkpoint.root),
     cosigners: cosigners.map(({ name }) => name),
     signedMs: Date.parse(period.asOf.signed!),
-    policy: fingerprintOf(utf8(current)),
+    policy: fileHashOf(utf8(current)),
   }
   return {
     report: { map, controls, period, unclassified: unclassifiedIn(period, map), gaps, state, madeMs: now() },

@@ -1,6 +1,7 @@
 /** Writes the files of a report to disk. */
 import { mkdir, readFile, rename, rm } from 'node:fs/promises'
 import { join } from 'node:path'
+import { type NodeCall, withPolicyHistory } from '../../../src/light/policy-history.ts'
 import { fillProofPage } from '../../client/proof-page.ts'
 import { opensslSuite } from '../../crypto/openssl.ts'
 import { draftOf, writeDurably } from '../../platform/durable-file.ts'
@@ -20,18 +21,20 @@ const STYLES = new URL(
  * Writes the files into a new directory, which appears when all are complete. Returns their names.
  * @param policy by which the evidence is verified
  * @param browser prints the page
+ * @param call asks a node for the history of the policy
  */
 export async function writeReport(
   dir: string,
   made: Made,
   policy: string,
   browser?: string,
+  call?: NodeCall,
 ): Promise<string[]> {
   const { page, paper, evidence } = await renderReport(made, {
     policy,
     suite: opensslSuite,
     styles: await readFile(STYLES, 'utf8'),
-    fill: fillProofPage,
+    fill: async (data) => fillProofPage(await withPolicyHistory(data, call)),
   })
   const draft = draftOf(dir)
   await mkdir(draft, { recursive: true })

@@ -38,9 +38,9 @@ export interface ProofSummary {
   readonly events: number
   /** The indexes of the first and last entry, if there are several and none between them is missing. */
   readonly range?: readonly [number, number]
-  /** Of the enclosed trust policy. */
+  /** Of the ledger, or of the enclosed policy's validators if the proof does not connect them to the first ones. */
   readonly fingerprint?: string
-  /** Of that policy, if it is not the fingerprint. */
+  /** Of the enclosed policy, if it is not the fingerprint. */
   readonly fileHash?: string
   /** It claims a time stamp or a tie to a saved checkpoint. The page verifies neither. */
   readonly hasAnchors?: true
@@ -68,7 +68,8 @@ export type Check = { readonly by: PolicySource } & (
       readonly state: 'passed'
       readonly cosigners: readonly string[]
       readonly asOf: AsOf
-      readonly fingerprint: string
+      /** The SHA-256 of the trust policy. */
+      readonly policyHash: string
       readonly atMs: number
       readonly warnings: readonly ProofWarning[]
       readonly answer?: Answer

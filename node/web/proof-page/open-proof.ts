@@ -1,14 +1,17 @@
-/** Reads the files of a proof as `qat verify` does, and lists what they claim. Nothing here is verified. */
+/** Reads the files of a proof as `qat verify` does, and lists what they claim. No entry is verified here. */
+import type { SignatureSuite } from '../../../src/crypto/suite.ts'
 import { certifiedTree } from '../../../src/light/anchors.ts'
 import {
   ANCHORS_FILE,
   type HandedProof,
+  HISTORY_FILES,
   type ProofFiles,
   readProofFiles,
 } from '../../../src/light/handed-proof.ts'
+import { fingerprintToConfirm } from '../../../src/light/policy-history.ts'
 import { type ClaimedEntry, claimedEntries } from '../../../src/light/proof-set.ts'
 import { NO_POLICY, readWithoutPolicy } from '../../../src/light/verify-saved.ts'
-import { fileHashOf, fingerprintOf } from '../../../src/notes/fingerprint.ts'
+import { fileHashOf, inGroups } from '../../../src/notes/fingerprint.ts'
 import { EventRows } from './event-rows.ts'
 import type { ProofSummary } from './messages.ts'
 
@@ -24,27 +27,42 @@ export interface OpenProof {
 }
 
 /** Throws FormatError. */
-export function openProof(files: ProofFiles, number: number): OpenProof {
+export async function openProof(
+  files: ProofFiles,
+  number: number,
+  suite: SignatureSuite,
+): Promise<OpenProof> {
   const handed = readProofFiles(files, 'The proof', (name) => name)
   const { policy, complete } = handed
   const { entries, certificate } = claimedIn(handed)
   const { origin, size } = certifiedTree(certificate)
   const listed = rowsOf(entries, handed)
   const [first, last] = [entries[0]!.index, entries.at(-1)!.index]
-  const fileHash = policy && fileHashOf(policy)
   const summary: ProofSummary = {
     number,
     origin,
     entries: entries.length,
     events: listed.rows.search('').length,
     ...(last > first && last - first === entries.length - 1 && { range: [first, last] }),
-    ...(policy && { fingerprint: fingerprintOf(policy) }),
-    ...(fileHash && { fileHash }),
+    ...(policy && (await fingerprintsOf(policy, files, suite))),
     ...(files[ANCHORS_FILE] && { hasAnchors: true }),
     ...(complete && { inquiry: { questions: complete.questions, from: complete.from, to: complete.to } }),
     ...(entries[0]!.recordedMs === undefined && { lacksRecords: true }),
   }
   return { handed, summary, size, entries, ...listed }
+}
+
+async function fingerprintsOf(
+  policy: Uint8Array,
+  files: ProofFiles,
+  suite: SignatureSuite,
+): Promise<Pick<ProofSummary, 'fingerprint' | 'fileHash'>> {
+  const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes)
+  const [first, updates] = [files[HISTORY_FILES.firstPolicy], files[HISTORY_FILES.firstUpdates]]
+  const history = first && updates && { firstPolicy: text(first), firstUpdates: text(updates) }
+  const fingerprint = inGroups(await fingerprintToConfirm(suite, text(policy), history))
+  const fileHash = fileHashOf(policy)
+  return { fingerprint, ...(fileHash !== fingerprint && { fileHash }) }
 }
 
 function claimedIn({ set, bundles }: HandedProof): { entries: ClaimedEntry[]; certificate: string } {

@@ -10,7 +10,7 @@ import { HANDED_BYTES_MAX, type ProofFiles, unpackPageData } from '../../../src/
 import { describeRecorded } from '../../../src/light/recorded-text.ts'
 import { type Proven, proofAsOf, verifyBundle } from '../../../src/light/verify.ts'
 import { warningsOf } from '../../../src/light/warnings.ts'
-import { fingerprintOf } from '../../../src/notes/fingerprint.ts'
+import { fileHashOf } from '../../../src/notes/fingerprint.ts'
 import { printPolicy } from '../../../src/notes/policy.ts'
 import { cleanPolicyBytes } from '../../platform/policy-file.ts'
 import type { EventRows } from './event-rows.ts'
@@ -109,16 +109,16 @@ export class ProofSession {
       this.#proof = this.#run = undefined
       throw error
     })
-    if (proof) this.#open(() => proof)
+    if (proof) await this.#open(() => proof)
     if (policy && !proof && !this.#proof) this.#problem = 'This file is a trust policy. First choose a proof.'
     else if (policy) this.#verify(policy, 'reader')
   }
 
-  #open(read: () => ProofFiles): void {
+  async #open(read: () => ProofFiles): Promise<void> {
     this.#proof = this.#run = undefined
     this.#selection = FIRST_PAGE
     try {
-      this.#proof = openProof(read(), ++this.#opened)
+      this.#proof = await openProof(read(), ++this.#opened, this.#ports.suite())
     } catch (error) {
       this.#run = { check: malformed(error, 'enclosed'), proven: new Map() }
     }
@@ -188,7 +188,7 @@ export class ProofSession {
       state: 'passed',
       cosigners: last.cosigners.map(({ name }) => name),
       asOf: proofAsOf(last, atMs)!,
-      fingerprint: fingerprintOf(policy),
+      policyHash: fileHashOf(policy),
       atMs,
       warnings: warningsOf({ files: handed.files, proven, complete }),
       ...(complete && { answer: answerOf(complete) }),

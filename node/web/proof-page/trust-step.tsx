@@ -35,7 +35,9 @@ export function TrustStep({ proof, check, send }: Props) {
             instead: the proof may be from a time with other validators.
           </p>
           <Fingerprint id="fingerprint" of={proof.fingerprint} />
-          {proof.fileHash && <p class="muted">SHA-256 of the policy file: {proof.fileHash}</p>}
+          {proof.fileHash && (
+            <p class="muted">SHA-256 of the policy file, with any witnesses: {proof.fileHash}</p>
+          )}
           <p class="actions">
             <button
               id="policy-embedded"
@@ -50,8 +52,8 @@ export function TrustStep({ proof, check, send }: Props) {
       )}
       {isVerified(check) && (
         <>
-          <p>The proof was verified with the trust policy that has this fingerprint:</p>
-          <Fingerprint id="used-policy" of={check.fingerprint} />
+          <p>The proof was verified with the trust policy that has this SHA-256:</p>
+          <Fingerprint id="used-policy" of={check.policyHash} />
         </>
       )}
       {isDecided && !isVerified(check) && <p>The result appears when all entries are checked.</p>}

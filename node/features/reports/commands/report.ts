@@ -127,7 +127,7 @@ async function run(options: Options): Promise<void> {
     progress.end()
     const { HOW_TO_DECLARE } = await import('../questions/unclassified.ts')
     const browser = await findBrowser()
-    const files = await writeReport(out, made, policy, browser)
+    const files = await writeReport(out, made, policy, browser, log.call)
     if (json) printJson({ out, files, ...summaryOf(made.report) })
     else printText(textOf(made.report, out, files, HOW_TO_DECLARE))
     const why = whyIncomplete(made.report.period)

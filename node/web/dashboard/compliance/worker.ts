@@ -2,6 +2,7 @@
 import { fromUtf8 } from '../../../../src/bytes.ts'
 import { errorCode, errorMessage, isSendersFault } from '../../../../src/errors.ts'
 import { stepLightClient } from '../../../../src/light/client.ts'
+import { withPolicyHistory } from '../../../../src/light/policy-history.ts'
 import { withProofs } from '../../../../src/light/proof-page.ts'
 import { TileSource } from '../../../../src/light/tile-source.ts'
 import { fetchRequest } from '../../../client/fetch-request.ts'
@@ -54,7 +55,7 @@ async function make({ framework, fromMs, toMs, trusted }: Order): Promise<ShownR
   const [styles, proofPage] = await Promise.all([textOf('assets/report.css'), textOf('verify')])
   const { page, evidence } = await renderReport(made, {
     ...{ policy, suite, styles },
-    fill: async (data) => withProofs(proofPage, data),
+    fill: async (data) => withProofs(proofPage, await withPolicyHistory(data, call)),
   })
   const files = { [REPORT_FILES.page]: page, ...(evidence && { [REPORT_FILES.evidence]: evidence }) }
   const { controls, unclassified, period, state, madeMs } = made.report

@@ -4,13 +4,15 @@ import { signal } from '@preact/signals'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { utf8 } from '../../../../src/bytes.ts'
 import { aged, asOfSentence } from '../../../../src/light/view-age.ts'
-import { fileHashOf, fingerprintOf } from '../../../../src/notes/fingerprint.ts'
+import { fileHashOf, inGroups } from '../../../../src/notes/fingerprint.ts'
 import { cleanPolicy } from '../../../platform/policy-file.ts'
 import { Dialog, Icon, Notice, Problem } from '../components/index.ts'
+import { useLoaded } from '../components/use-loaded.ts'
 import { save } from '../ledger/save.ts'
 import { count, visible } from '../parts/format.ts'
 import { route } from '../parts/route.ts'
 import {
+  ask,
   badge,
   earlierLedger,
   forgetTrust,
@@ -53,7 +55,6 @@ export function TrustDialog() {
 
 function Choosing() {
   const [problem, setProblem] = useState<string>()
-  const fileHash = offered.value && fileHashOf(utf8(offered.value))
   const file = useRef<HTMLInputElement>(null)
   const trust = (policy: string | Promise<string>) =>
     Promise.resolve(policy)
@@ -71,9 +72,7 @@ function Choosing() {
         So far, these pages show what the node claims. Confirm the ledger's trust policy once, and this
         browser checks the validators' signatures and the entries itself.
       </p>
-      <p class="muted">Fingerprint of the trust policy that this node offers:</p>
-      <p class="fingerprint">{offered.value === undefined ? '…' : fingerprintOf(utf8(offered.value))}</p>
-      {fileHash && <p class="muted">SHA-256 of its file: {fileHash}</p>}
+      {offered.value && <Fingerprint key={offered.value} policy={offered.value} />}
       <p>
         Compare all of it with the fingerprint from an administrator of the ledger, or with the one that was
         printed when you created it. Anyone can create a ledger with the same name.
@@ -101,6 +100,20 @@ function Choosing() {
         />
       </p>
     </Dialog>
+  )
+}
+
+function Fingerprint({ policy }: { readonly policy: string }) {
+  const { value } = useLoaded(() => ask({ kind: 'fingerprint', policy }).then(inGroups), [policy])
+  const fileHash = fileHashOf(utf8(policy))
+  return (
+    <>
+      <p class="muted">Fingerprint of the ledger, as this node shows it:</p>
+      <p class="fingerprint">{value ?? '…'}</p>
+      {value && value !== fileHash && (
+        <p class="muted">SHA-256 of the policy file, with any witnesses: {fileHash}</p>
+      )}
+    </>
   )
 }
 
@@ -133,8 +146,7 @@ function Trusting() {
         A green mark beside an entry means that the entry is in that checkpoint. Counts, alerts and the state
         of the network are reported by the node, and are never green.
       </p>
-      <p class="muted">Fingerprint of the current trust policy:</p>
-      <p class="fingerprint">{fingerprintOf(utf8(trusted.value!.policy))}</p>
+      <Fingerprint policy={trusted.value!.policy} />
       <p class="actions">
         <Forget />
       </p>

@@ -1,4 +1,4 @@
-import type { Json, JsonObject } from '../../../../src/json.ts'
+import type { JsonObject } from '../../../../src/json.ts'
 import { bundleFromTexts } from '../../../../src/light/bundle.ts'
 import {
   collectProofSet,
@@ -6,7 +6,8 @@ import {
   type IndexedLeaf,
 } from '../../../../src/light/collect-proof-set.ts'
 import { type CompleteFile, encodeCompleteFile } from '../../../../src/light/complete-file.ts'
-import { withProofs } from '../../../../src/light/proof-page.ts'
+import { type NodeCall, withPolicyHistory } from '../../../../src/light/policy-history.ts'
+import { type ProofPageData, withProofs } from '../../../../src/light/proof-page.ts'
 import { proofSetOf } from '../../../../src/light/proof-set.ts'
 import type { EntryView } from '../../../api/results.ts'
 import { call } from './rpc.ts'
@@ -14,12 +15,14 @@ import { call } from './rpc.ts'
 const readSet = (bytes: Uint8Array) => JSON.parse(new TextDecoder().decode(bytes)) as JsonObject
 const emptyPage = async () => (await fetch('/verify')).text()
 
+export const untypedCall = call as NodeCall
+const filled = async (page: string, data: ProofPageData) =>
+  withProofs(page, await withPolicyHistory(data, untypedCall))
+
 export async function evidenceOfOne(id: string): Promise<string> {
   const [texts, page] = await Promise.all([call('entry.prove', { id }), emptyPage()])
-  return withProofs(page, { proofs: readSet(proofSetOf(bundleFromTexts(texts))), policy: texts.policy })
+  return filled(page, { proofs: readSet(proofSetOf(bundleFromTexts(texts))), policy: texts.policy })
 }
-
-export const untypedCall = call as (method: string, params: JsonObject) => Promise<Json>
 
 /**
  * @param onProgress receives the finished share, from 0 to 1
@@ -37,7 +40,7 @@ export async function evidenceOfMany(
   ])
   const covered = entries.filter((view): view is FinalEntry => (view.index ?? Infinity) < certified.size)
   const set = await collectProofSet(untypedCall, certified, covered, onProgress, complete?.records)
-  return withProofs(page, {
+  return filled(page, {
     proofs: readSet(set),
     policy,
     ...(complete && { complete: readSet(encodeCompleteFile(complete.file)) }),

@@ -6,6 +6,8 @@ import type { AsOf } from '../../../../src/light/view-age.ts'
 import type { EntryView } from '../../../api/results.ts'
 
 export type Question =
+  /** The fingerprint that a reader compares before trusting a policy. */
+  | { readonly kind: 'fingerprint'; readonly policy: string }
   /** Follows the ledger to its newest certificate. */
   | { readonly kind: 'follow'; readonly trusted: Trusted }
   /** Checks that entries are at their places in the verified tree. */
@@ -40,6 +42,7 @@ export interface Proved {
 }
 
 export interface Answers {
+  readonly fingerprint: string
   readonly follow: Followed
   readonly place: readonly Placed[]
   readonly prove: Proved

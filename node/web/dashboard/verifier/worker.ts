@@ -10,6 +10,11 @@ import { encodeEvidence } from '../../../../src/ledger/evidence.ts'
 import { bundleFromTexts } from '../../../../src/light/bundle.ts'
 import { stepLightClient, type Trusted, trustedAge } from '../../../../src/light/client.ts'
 import { policySequence } from '../../../../src/light/next-policy.ts'
+import {
+  fetchPolicyHistory,
+  fingerprintToConfirm,
+  type NodeCall,
+} from '../../../../src/light/policy-history.ts'
 import { TileSource } from '../../../../src/light/tile-source.ts'
 import { VerifiedLog } from '../../../../src/light/verified-log.ts'
 import { type Proven, verifyBundle } from '../../../../src/light/verify.ts'
@@ -98,8 +103,14 @@ function pathOf(proof: string, { index, size, leafHash: id }: Proven): PathStep[
   return steps
 }
 
+async function fingerprint(policy: string): Promise<string> {
+  return fingerprintToConfirm(suite, policy, await fetchPolicyHistory(call as NodeCall, policy))
+}
+
 function answer(question: Question) {
   switch (question.kind) {
+    case 'fingerprint':
+      return fingerprint(question.policy)
     case 'follow':
       return follow(question.trusted)
     case 'place':
