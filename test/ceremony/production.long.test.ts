@@ -17,6 +17,6 @@ describe('docs/getting-started/production.md', function () {
       node: 'unshare',
     })
     assert.equal(code, 0, stdout + stderr)
-    assert.match(stdout, /^done: revocation$/m)
+    assert.match(stdout, /^done: guides$/m)
   })
 })

@@ -9,44 +9,12 @@ import { type Devnet, startDevnet } from '../../node/devnet/devnet.ts'
 import { planQkd } from '../../node/features/qkd/commands/new-ledger.ts'
 import type { JsonObject } from '../../src/json.ts'
 import { freeDevnetPort } from '../support/free-ports.ts'
-import { chapterOf, commandsOf, GuideShell, writeQat } from '../support/guide-shell.ts'
-
-interface Guide {
-  readonly file: string
-  readonly chapter?: string
-  /** What runs in the place of the commands that begin so. An empty text leaves them out. */
-  readonly instead?: Readonly<Record<string, string>>
-}
+import { GuideShell, writeQat } from '../support/guide-shell.ts'
+import { commandsOfGuide, GUIDES } from '../support/guides.ts'
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url))
 
 const EVENT = { type: 'com.example.made', source: 'https://ci.example', subject: 'web' }
-
-const GUIDES: readonly Guide[] = [
-  { file: 'README.md', chapter: 'Try it' },
-  { file: 'docs/concepts/ledger.md' },
-  {
-    file: 'docs/getting-started/tour.md',
-    instead: { 'qat watch': 'timeout 5 qat watch --since 0; test $? = 124' },
-  },
-  {
-    file: 'docs/guides/proofs.md',
-    instead: {
-      'node qat-verify.mjs': `node '${ROOT}/dist/qat-verify.mjs' web.html --policy .devnet/policy`,
-    },
-  },
-  { file: 'docs/guides/completeness.md' },
-  {
-    file: 'docs/guides/long-term.md',
-    // The devnet has no time-stamping authority. test/long-term runs these commands with one.
-    instead: { 'qat prove ID --time-stamp': '', 'qat verify stamped.zip': '' },
-  },
-  { file: 'docs/guides/developer.md' },
-  { file: 'docs/guides/security-engineer.md' },
-  { file: 'docs/guides/auditor.md' },
-  { file: 'docs/guides/quantum-researcher.md' },
-  { file: 'docs/guides/operator.md' },
-]
 
 /** The port of a devnet's first node, as guides name it, and how far up other ports begin. */
 const PORT = 8480
@@ -85,21 +53,13 @@ describe('guides', function () {
     assert.match(await shell.run(`'${process.execPath}' readme.mts`), /web@1\.5\.1/)
   })
 
-  for (const { file, chapter, instead = {} } of GUIDES) {
-    it(file, async () => {
-      const text = await readFile(join(ROOT, file), 'utf8')
-      const commands = commandsOf(chapter === undefined ? text : chapterOf(text, chapter))
+  for (const guide of GUIDES) {
+    it(guide.file, async () => {
       // Each guide has its own reader, who has not pinned the policies of another one.
       const home = await mkdtemp(join(dir, 'home-'))
       shell = new GuideShell(dir, dir, { HOME: home, QAT_RPC: devnet.nodes[0]!.rpc })
-      const unused = new Set(Object.keys(instead))
-      for (const command of commands) {
-        const beginning = Object.keys(instead).find((each) => command.startsWith(each))
-        if (beginning !== undefined) unused.delete(beginning)
-        const line = beginning === undefined ? command : instead[beginning]!
-        if (line !== '') await shell.run(onPort(line, port).replace(/\bID\b/, id))
-      }
-      assert.deepEqual([...unused], [], 'the guide no longer has these commands')
+      for (const line of await commandsOfGuide(guide))
+        await shell.run(onPort(line, port).replace(/\bID\b/, id))
     })
   }
 })

@@ -4,25 +4,26 @@
  * ledger. Must be the first process in namespaces of its own for the network and for processes.
  */
 import assert from 'node:assert/strict'
-import { copyFile, mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { copyFile, mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { createAuthority, issueCertificate } from '../../node/features/qkd/kme/certificates.ts'
 import { PrivateNetwork } from '../../scripts/chaos/private-network.ts'
 import { chapterOf, commandsOf, GuideShell, writeQat } from './guide-shell.ts'
+import { commandsOfGuide, GUIDES } from './guides.ts'
 
 const NAMES = ['alpha', 'bravo', 'charlie', 'delta']
 const COMMANDS_MAX = 15
 const CONDITION_MS = 180_000
 
-const readDoc = (path: string) => readFile(new URL(`../../docs/${path}`, import.meta.url), 'utf8')
-const page = await readDoc('getting-started/production.md')
+const page = await readFile(new URL('../../docs/getting-started/production.md', import.meta.url), 'utf8')
 const dir = await mkdtemp(join(tmpdir(), 'qat-production-'))
 await writeQat(dir)
 const network = await PrivateNetwork.open(NAMES)
 const authority = await createAuthority('Test', Date.now())
 await writeFile(join(dir, 'ca.pem'), authority.cert)
+const TRUST = { NODE_EXTRA_CA_CERTS: join(dir, 'ca.pem'), CURL_CA_BUNDLE: join(dir, 'ca.pem') }
 
 class Team {
   readonly name: string
@@ -32,8 +33,7 @@ class Team {
 
   constructor(name: string) {
     this.name = name
-    const env = { NODE_EXTRA_CA_CERTS: join(dir, 'ca.pem') }
-    this.shell = new GuideShell(join(dir, name), dir, env, network.through(name))
+    this.shell = new GuideShell(join(dir, name), dir, TRUST, network.through(name))
   }
 
   /** Runs the commands of a step, and returns what the last one has printed. */
@@ -106,6 +106,7 @@ async function release(): Promise<void> {
   await Promise.all(except(bravo).map((team) => team.follow(5)))
   for (const team of teams) await bravo.repeat(`QAT_TOKEN=$GATE_TOKEN qat status --rpc ${urlOf(team)}`)
   assert.match(await bravo.follow(6), /It may be released/)
+  await bravo.shell.run('qat status')
   await alpha.follow(7)
   // A lost machine does not even refuse connections.
   await network.unplug('alpha')
@@ -154,14 +155,52 @@ async function admit(fingerprint: string): Promise<void> {
   await delta.shell.run(`qat policy pin payments ledger/policy --fingerprint ${later}`)
 }
 
-/** The auditor's guide, with this ledger in the place of the quick start's. */
-async function audit(): Promise<void> {
-  const guide = (await readDoc('guides/auditor.md'))
-    .replaceAll('http://127.0.0.1:8480', urlOf(charlie))
-    .replaceAll(' http://127.0.0.1:8481', '')
-    .replaceAll('.devnet/policy', 'ledger/policy')
-  await charlie.shell.run('qat policy unpin payments')
-  for (const command of commandsOf(guide)) await charlie.shell.run(command)
+/** The other guides, on charlie's host. Each reader has the least role, and this ledger's files in the place of the devnet's. */
+async function followGuides(): Promise<void> {
+  const tokens = new Map<string, string>()
+  for (const role of new Set(GUIDES.map(({ role }) => role))) {
+    await charlie.shell.run(`qat auth token add ${role} --role ${role} --dir ledger/$NAME > ${role}.token`)
+    tokens.set(role, (await readFile(join(dir, 'charlie', `${role}.token`), 'utf8')).trim())
+  }
+  const logged = await charlie.shell.run('qat log --require --json --key ci.key --type made --subject web')
+  const id = /"id":"([0-9a-f]{64})"/.exec(logged)![1]!
+  await charlie.repeat(`QAT_TOKEN=${[...tokens.values()].at(-1)} qat status`)
+  const adminKeys = [alpha, bravo, charlie].map(({ name }) => `--admin-key ${dir}/${name}/ledger/admin.key`)
+  const here = (line: string) =>
+    line
+      .replace(' http://127.0.0.1:8481', '')
+      .replaceAll('http://127.0.0.1:8480', urlOf(charlie))
+      .replace('--host 127.0.0.1', `--host ${network.host('charlie')}`)
+      .replace('--admin-key .devnet/admin.key', adminKeys.join(' '))
+      .replace(/\bID\b/, id)
+  for (const guide of GUIDES) {
+    const token = tokens.get(guide.role)!
+    const shell = await readerWith(token)
+    try {
+      const instead = { ...guide.instead, ...guide.insteadInProduction }
+      for (const line of await commandsOfGuide({ ...guide, instead }))
+        assert.doesNotMatch(await shell.run(here(line)), /"error":|You gave no token/, line)
+    } finally {
+      await shell.close()
+    }
+    done(guide.file)
+  }
+}
+
+async function readerWith(token: string): Promise<GuideShell> {
+  const home = await mkdtemp(join(dir, 'reader-'))
+  await mkdir(join(home, '.devnet'))
+  await writeFile(join(home, '.devnet/token'), token)
+  const links = {
+    policy: 'charlie/ledger/policy',
+    'submitter.key': 'charlie/ci.key',
+    alpha: 'alpha/ledger/alpha',
+    charlie: 'charlie/ledger/charlie',
+  }
+  for (const [name, target] of Object.entries(links))
+    await symlink(join(dir, target), join(home, '.devnet', name))
+  const env = { ...TRUST, QAT_RPC: urlOf(charlie), QAT_TOKEN: token }
+  return new GuideShell(home, dir, env, network.through('charlie'))
 }
 
 async function revoke(): Promise<void> {
@@ -181,10 +220,12 @@ try {
   await checkRights()
   await admit(fingerprint)
   done('membership change')
-  await audit()
-  done('audit')
   await revoke()
   done('revocation')
+  await followGuides()
+  // The operator's guide has replaced a validator's keys.
+  assert.equal(fingerprintIn(await delta.repeat('qat status')), fingerprint)
+  done('guides')
 } finally {
   await Promise.all(teams.map(({ shell }) => shell.close()))
   network.close()
