@@ -58,7 +58,7 @@ describe('pinned policies', () => {
     assert.equal((await run('policy', 'pin', 'elsewhere', path('elsewhere'))).code, 0)
     assert.equal((await run('policy', 'unpin', 'payments')).code, 0)
     assert.equal((await run('policy', 'unpin', 'payments')).code, 1)
-    assert.deepEqual(await readdir(path('pins')), ['elsewhere.policy'])
+    assert.deepEqual(await readdir(path('pins')), ['elsewhere.policy', 'elsewhere.policy.fingerprint'])
     assert.equal((await run('verify', EXAMPLE)).code, 6)
   })
 
