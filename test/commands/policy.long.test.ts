@@ -56,7 +56,8 @@ describe('qat policy', () => {
   it('update explains the changes, and replaces the policy', async () => {
     await writeFile(path('policy'), founding)
     const { code, stdout, stderr } = await update('policy', node)
-    assert.deepEqual([code, stderr], [0, ''])
+    assert.equal(code, 0)
+    assert.match(stderr, /^Warning: The node could withhold the newest changes\. [^\n]+\n$/)
     for (const line of [
       /^Policy +from change 0 to change 6$/m,
       /^Change 1 +gives the validator ada a new cosigner key \(certified in a tree of \d+\)$/m,
@@ -71,7 +72,7 @@ describe('qat policy', () => {
     }
     assert.equal(await readFile(path('policy'), 'utf8'), newest)
     const again = await update('policy', node)
-    assert.match(again.stdout, /^Policy +up to date, at change 6$/m)
+    assert.match(again.stdout, /^Policy +unchanged, at change 6$/m)
     assert.match(stdout, /^Before +[^\n]+policy\.0$/m)
     // This node serves no tiles.
     assert.match(stdout, /^Older proofs +may not verify with this policy until you rerun the command\. /m)
@@ -93,6 +94,7 @@ describe('qat policy', () => {
     assert.ok(treeFailure)
     assert.deepEqual(rest, {
       from: 0,
+      incomplete: 'The node could withhold the newest changes. The log has no file checkpoint.',
       to: 6,
       cosigners: 3,
       validators: ['ada', 'cyd', 'dee', 'lea'],

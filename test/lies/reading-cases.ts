@@ -7,6 +7,8 @@ import { startCluster } from '../support/cluster.ts'
 import { runHere } from '../support/run-here.ts'
 import { type Case, members } from './case.ts'
 
+type Updated = { readonly changes: readonly unknown[]; readonly incomplete?: string }
+
 const ENTRY = members('id', 'index', 'recorded', 'submitter', 'payload')
 
 /** What the command has written must also verify offline. */
@@ -58,9 +60,14 @@ export const READING_CASES: readonly Case[] = [
   },
   {
     line: 'policy update --policy HOME/renamed.policy --out NEW',
+    ...{
+      honest: [0, /forks.*robot/],
+      mayBeOld: true,
+      result: ([line]) => members('changes', 'incomplete')([line!])[0],
+    },
     // An earlier policy is still genuine, and the next update continues from it.
-    ...{ honest: [0, /forks.*robot/], result: ([line]) => line!.changes },
-    admits: (some: unknown[], all: unknown[]) => isDeepStrictEqual(some, all.slice(0, some.length)),
+    admits: ({ changes, incomplete }: Updated, honest: Updated) =>
+      incomplete !== undefined && isDeepStrictEqual(changes, honest.changes.slice(0, changes.length)),
   },
   {
     line: 'policy pin other FOREIGN_POLICY --fingerprint FINGERPRINT',

@@ -21,6 +21,8 @@ export interface LyingProxy {
   files?: (path: string, bytes: Uint8Array) => Uint8Array
   /** Requests for these files or methods are never answered. */
   ignored?: RegExp
+  /** These files are refused, as if the reader lacked the right. */
+  denied?: RegExp
   /** Submissions of entries do not reach the node, and are said to be final. */
   swallows?: boolean
   /** Responds to every HTTP request in the place of the node. The other lies then do not apply. */
@@ -37,6 +39,7 @@ export async function startLyingProxy(node: string, lies: Lies = {}): Promise<Ly
       return void response.writeHead(status).end(bytes)
     }
     if (proxy.ignored?.test(`${url} ${body}`)) return
+    if (proxy.denied?.test(url)) return void response.writeHead(403).end()
     if (proxy.swallows && body.includes('"entry.submit"')) {
       const { id, params } = JSON.parse(String(body)) as { id: number; params: JsonObject }
       const result = { id: entryFromJson(params.entry!).id, status: 'final', index: 99, height: 9 }

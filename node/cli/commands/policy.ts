@@ -7,6 +7,7 @@ import { validatorsOf } from '../../../src/light/next-policy.ts'
 import { onlyEd25519 } from '../../../src/light/only-ed25519.ts'
 import { TileSource } from '../../../src/light/tile-source.ts'
 import { provenChange } from '../../../src/light/verify.ts'
+import { type AsOf, asOfText } from '../../../src/light/view-age.ts'
 import { POLICY_BYTES_MAX } from '../../../src/limits.ts'
 import { printPolicy } from '../../../src/notes/policy.ts'
 import { keepPolicyTree } from '../../client/keep-policy-tree.ts'
@@ -18,8 +19,15 @@ import { inFile, readInput, reasonOf } from '../../platform/files.ts'
 import { OperationError } from '../../platform/operation-error.ts'
 import { systemCode } from '../../platform/system-code.ts'
 import { factSheet } from '../../platform/text.ts'
+import {
+  MAY_BE_OLD,
+  MEMBERS_MS,
+  type NewestChange,
+  newestChangeBy,
+  withheldChange,
+} from '../member/members-to-sign.ts'
 import { type GlobalOptions, type RpcOptions, rpcOption, tokenOption } from '../options.ts'
-import { printJson, printText } from '../output.ts'
+import { printJson, printText, printWarning } from '../output.ts'
 import { createProgress } from '../progress.ts'
 import { changeDeedBetween, quorumText } from '../text/change.ts'
 import { addPinCommands } from './policy-pins.ts'
@@ -46,7 +54,8 @@ changes, because an old policy still trusts removed keys.
 
 The command fetches the changes from the node and verifies each with the keys of
 the preceding validators, so the node need not be trusted. The update keeps
-witnesses and groups that you have added, but not comments.
+witnesses and groups that you have added, but not comments. It exits with 1 if
+the node withholds a change, and warns if it cannot rule that out.
 
 Older proofs still verify with the new policy. If the validators have changed,
 the command stores the ledger's hashes in FILE.tree, 32 bytes per entry.
@@ -98,25 +107,43 @@ export function addPolicyCommand(program: Command): void {
 async function update(options: Options): Promise<void> {
   const { policy: file, out = file } = options
   const trusted = await readFollowingPolicy(file)
+  // The view comes first, so that a change in between does not look withheld.
+  const view = await viewOf(options)
   const walk = await walkPolicy(options, trusted)
   const { policy, steps, from } = walk
   const kept = steps.length > 0 ? (out === file ? `${file}.${from}` : file) : undefined
   if (kept !== undefined && kept !== file) await keep(file, kept)
   if (steps.length > 0 || out !== file) await save(out, utf8(printPolicy(policy)))
   const older = await keepHashes(options, out, trusted, walk)
+  const to = from + steps.length
+  // The verified changes are saved all the same, because one may retire stolen keys.
+  if ('sequence' in view && view.sequence > to) throw withheldChange(options.rpc, to + 1)
+  const age = 'asOf' in view ? { asOf: view.asOf } : view
+  if ('incomplete' in age) printWarning(age.incomplete)
   if (options.json) {
     const { threshold: cosigners, members: validators } = validatorsOf(policy)
     printJson({
       from,
-      to: from + steps.length,
+      to,
       changes: steps.map(provenChange),
       cosigners,
       validators,
       file: out,
       ...(kept !== undefined && { kept }),
       ...older,
+      ...age,
     })
-  } else printText(walkText(trusted, walk, out, kept, older))
+  } else printText(walkText(trusted, walk, out, kept, older, 'asOf' in age ? age.asOf : undefined))
+}
+
+/** A view that cannot be read does not prevent the update. */
+async function viewOf(options: Options): Promise<NewestChange | { readonly incomplete: string }> {
+  try {
+    return (await newestChangeBy(options, performance.now() + MEMBERS_MS)) ?? { incomplete: MAY_BE_OLD }
+  } catch (error) {
+    if (!(error instanceof QatError)) throw error
+    return { incomplete: `The node could withhold the newest changes. ${error.message}` }
+  }
 }
 
 /** The directory with the hashes for older proofs, or why they are missing. Neither if they are not needed. */
@@ -153,6 +180,7 @@ function walkText(
   out: string,
   kept: string | undefined,
   { tree, treeIsPersonal, treeFailure }: OlderProofs,
+  asOf: AsOf | undefined,
 ): string {
   const [before, after] = [quorumText(trusted), quorumText(policy)]
   const changes = steps.map((step, i) => {
@@ -163,9 +191,10 @@ function walkText(
     [
       'Policy',
       steps.length === 0
-        ? `up to date, at change ${from}`
+        ? `${asOf ? 'up to date' : 'unchanged'}, at change ${from}`
         : `from change ${from} to change ${from + steps.length}`,
     ],
+    ['As of', asOf && asOfText(asOf)],
     ...changes,
     ['Quorum', before === after ? after : `${after}, before ${before}`],
     ['File', out],

@@ -38,6 +38,9 @@ const LAGGING_TRIES_MAX = 5
 /** Without epochs, every leaf since the last change must be read. So many take some seconds. */
 const UNINDEXED_LEAVES_MAX = 50_000
 
+export const MAY_BE_OLD =
+  'The node could withhold the newest changes. To rule that out, you need the right to read all entries, and a large ledger needs protocol version 2.'
+
 export interface Asked extends Target {
   /** File of a policy that the user trusts. Otherwise the pinned one counts. */
   readonly policy?: string
@@ -95,9 +98,31 @@ export async function membersToSign(asked: Asked, endMs: number, genesis?: Genes
     const { sequence, asOf } = newest
     if (sequence <= present.membership.sequence) return { ...present, asOf }
     if (tries < LAGGING_TRIES_MAX && performance.now() + POLL_MS < endMs) continue
-    const message = `${asked.rpc} withholds membership change ${sequence}. It is lagging or faulty: use another node.`
-    throw new OperationError('verification-failed', message, { sequence })
+    throw withheldChange(asked.rpc, sequence)
   }
+}
+
+export function withheldChange(rpc: string, sequence: number): OperationError {
+  const message = `${rpc} withholds membership change ${sequence}. It is lagging or faulty: use another node.`
+  return new OperationError('verification-failed', message, { sequence })
+}
+
+/** The number of changes in the verified view. */
+export interface NewestChange {
+  readonly sequence: number
+  readonly asOf: AsOf
+}
+
+/** By the policy in a file. Undefined if the view cannot show the newest changes. Throws a QatError if it cannot be read. */
+export function newestChangeBy(
+  asked: Asked & { readonly policy: string },
+  endMs: number,
+): Promise<NewestChange | undefined> {
+  async function read() {
+    const log = await openQuietLog(await trustedLog(asked), asked.policy)
+    return newestChange(readReply(await ask(asked, 'membership.get'), presentFromJson), log, asked.rpc)
+  }
+  return inTime(read(), asked.rpc, endMs)
 }
 
 /**
@@ -108,7 +133,7 @@ async function newestChange(
   { membership }: Present,
   log: OpenLog,
   rpc: string,
-): Promise<{ readonly sequence: number; readonly asOf: AsOf } | undefined> {
+): Promise<NewestChange | undefined> {
   if (membership.rules < EPOCH_RULES && log.size > UNINDEXED_LEAVES_MAX) return undefined
   try {
     return { sequence: (await log.changes(log.size)).length, asOf: await log.age() }

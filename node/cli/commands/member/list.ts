@@ -6,7 +6,13 @@ import { type Member, memberToJson } from '../../../../src/ledger/member.ts'
 import { isNode } from '../../../../src/ledger/membership.ts'
 import { asOfText } from '../../../../src/light/view-age.ts'
 import { factSheet, table } from '../../../platform/text.ts'
-import { type Asked, MEMBERS_MS, membersToList, withMembersOptions } from '../../member/members-to-sign.ts'
+import {
+  type Asked,
+  MAY_BE_OLD,
+  MEMBERS_MS,
+  membersToList,
+  withMembersOptions,
+} from '../../member/members-to-sign.ts'
 import { printNote } from '../../member/print.ts'
 import { type RpcOptions, rpcOption, tokenOption } from '../../options.ts'
 import { printJson, printText, printWarning } from '../../output.ts'
@@ -35,9 +41,6 @@ export function addListCommand(member: Command): void {
     .action(async (_options, self: Command) => list(self.optsWithGlobals<Options>()))
 }
 
-const MAY_BE_OLD =
-  'The node could withhold the newest changes. To rule that out, you need the right to read all entries, and a large ledger needs protocol version 2.'
-
 const COLUMNS = ['NAME', 'KIND', 'TEAM', 'KEY', 'ADDRESS, OR PERMITTED EVENTS'] as const
 
 async function list(options: Options): Promise<void> {
@@ -54,7 +57,7 @@ async function list(options: Options): Promise<void> {
       adminQuorum,
       rules,
       members: members.map(memberToJson),
-      ...(asOf && { asOf }),
+      ...(asOf ? { asOf } : warning === undefined && { incomplete: MAY_BE_OLD }),
     })
     return
   }
