@@ -27,6 +27,7 @@ describe('decisions through a lying node', function () {
   afterEach(() => {
     liar.lies = {}
     delete liar.files
+    delete liar.denied
   })
   after(async () => {
     await liar?.close()
@@ -108,5 +109,46 @@ describe('decisions through a lying node', function () {
     const narrowed = await narrow('case-4')
     equal(narrowed.code, 1, narrowed.stdout)
     match(narrowed.stderr, /had not shown an earlier one.*already covers other events/s)
+  })
+
+  it('does not narrow a hold from a file that was signed with a stale checkpoint', async () => {
+    const file = join(cluster.dir, 'narrow.json')
+    await freezeUntilSubmission()
+    await record('hold', 'case-5', { ...ALL, reason: 'All.' }, 0)
+    equal((await decide('hold', 'case-5', '--type', 'one', '--reason', 'Less.', '--out', file)).code, 0)
+    const submit = () => qat(['ledger', 'member', 'submit', file, ...place()])
+    const stale = liar.files!
+    delete liar.files
+    match((await submit()).stderr, /^qat: The hold "case-5" already covers other events/m)
+    deepEqual((await status()).holds.find(({ name }) => name === 'case-5').types, ['*'])
+    liar.files = stale
+    const narrowed = await submit()
+    equal(narrowed.code, 1, narrowed.stdout)
+    match(narrowed.stderr, /had not shown an earlier one.*already covers other events/s)
+  })
+
+  it('warns before the signature if the node keeps the holds from being verified', async () => {
+    await record('hold', 'case-6', { ...ALL, reason: 'All.' }, 0)
+    liar.denied = /tile\/entries/
+    liar.lies['retention.status'] = (view) => ({ ...view, holds: [] })
+    const out = ['--out', join(cluster.dir, 'denied.json'), '--json']
+    const { stdout, stderr } = await decide('hold', 'case-6', '--type', 'one', '--reason', 'Less.', ...out)
+    match(stderr, /Warning: .*could conceal a hold of this name/)
+    match(JSON.parse(stdout).incomplete, /could conceal a hold/)
+    liar.lies = {}
+    const refused = await qat(['ledger', 'member', 'submit', out[1]!, ...place()])
+    match(refused.stderr, /^qat: The hold "case-6" already covers other events/m)
+  })
+
+  it('passes over unreadable rules for encrypted fields, as the nodes do', async () => {
+    await record('vault', 'vault', { readers: [] }, 23.99 * HOUR)
+    const [key, jwk] = [join(cluster.dir, 'reader.key'), join(cluster.dir, 'reader.jwk')]
+    equal((await qat(['privacy', 'vault', 'keygen', '--out', key, '--public', jwk])).code, 0)
+    const rules = ['--reader', `privacy=${jwk}`, '--holder', 'alpha', '--json']
+    const admin = ['--admin-key', join(cluster.dir, 'admin.key'), ...place()]
+    const { id } = (await qat(['privacy', 'vault', 'set', ...rules, ...admin])).json()[0]!
+    equal((await cluster.call('alpha', 'vault.rules')).id, id)
+    const { entry } = await cluster.call('alpha', 'entry.get', { id: id! })
+    ok(Date.parse(JSON.parse(atob(entry.payload)).time) <= Date.now())
   })
 })

@@ -14,6 +14,7 @@ import { GENESIS_PATH } from '../../../src/light/tile-source.ts'
 import type { AsOf } from '../../../src/light/view-age.ts'
 import { leafHash } from '../../../src/merkle/hash.ts'
 import { printPolicy } from '../../../src/notes/policy.ts'
+import { canTakeEffect, type FinalDecision, inForce, replacementKey, signedMs } from '../../api/decisions.ts'
 import { logFiles } from '../../client/log-files.ts'
 import { nodeCall } from '../../client/node-call.ts'
 import { isDenied, readingFailure } from '../../client/server-files.ts'
@@ -21,64 +22,49 @@ import { nodeLog } from '../../client/trusted-log.ts'
 import { closeLargeEpoch } from '../../history/close-epoch.ts'
 import { AHEAD_MS_MAX } from '../../ledger/intake/event-time.ts'
 import { OperationError } from '../../platform/operation-error.ts'
-import { timestampMs } from '../../platform/timestamp-ms.ts'
 import type { Asked, MembersToSign } from '../member/members-to-sign.ts'
 import { printWarning } from '../output.ts'
 
-/** Erasures are not among them: none replaces another. */
-const REPLACEABLE = /^dev\.quantum-audit-trail\.decision\.(retention|hold|release|vault)\./
 /** A decision is at most a day ahead of a node's clock, which may differ from the time of its block. */
 const RECORDED_EARLIER_MS = 2 * AHEAD_MS_MAX
 const POLL_MS = 250
 /** Behind one address may be several nodes. The next one has the decision a moment later. */
 const SHOWN_WITHIN_MS = 5_000
 
-export interface FinalDecision {
-  readonly index: number
+interface HashedDecision extends FinalDecision {
   readonly hash: Uint8Array
-  readonly event: JsonObject
 }
 
 /** The decisions that one decision replaces, or is replaced by. */
-export interface Rivals {
+export interface Related {
   /** In the order of the ledger. For a hold all of them, and otherwise those that may have a later time. */
-  readonly decisions: readonly FinalDecision[]
+  readonly decisions: readonly HashedDecision[]
   /** False if the node could have left out some among pruned entries. */
   readonly isComplete: boolean
   readonly asOf: AsOf
 }
 
-type Named = Pick<JsonObject, 'type' | 'subject'>
-
-/** Decisions about the same matter replace each other. */
-function matterOf({ type, subject }: Named): string | undefined {
-  const [, kind] = REPLACEABLE.exec(String(type)) ?? []
-  return kind === 'hold' || kind === 'release' ? `hold ${subject}` : kind
-}
-
 const notConfirmed = (rpc: string) =>
   `Nothing confirms that the decision is in force, because ${rpc} does not let you read all entries. One that is dated later would prevail. Check "qat privacy retention status" or "qat privacy vault show" on several nodes.`
-
-const timeOf = ({ time }: JsonObject) => timestampMs(String(time))
 
 /**
  * Undefined if nothing replaces such a decision, or if the node does not serve its log to this user.
  * @param timeMs of the decision
  */
-export async function readRivals(
+export async function readRelated(
   asked: Asked,
   present: MembersToSign,
-  decision: Named,
+  decision: JsonObject,
   timeMs: number,
-): Promise<Rivals | undefined> {
-  const matter = matterOf(decision)
-  if (matter === undefined) return undefined
+): Promise<Related | undefined> {
+  const key = replacementKey(decision)
+  if (key === undefined) return undefined
   try {
     const policy = await foundersPolicy(asked, present)
     if (policy === undefined) return undefined
     await closeLargeEpoch(nodeCall(asked), Date.now() + AHEAD_MS_MAX)
     const log = await openLog(await nodeLog(asked, policy))
-    const fromMs = matter.startsWith('hold') ? 0 : Math.max(0, timeMs - RECORDED_EARLIER_MS)
+    const fromMs = key.startsWith('hold') ? 0 : Math.max(0, timeMs - RECORDED_EARLIER_MS)
     const { start, prunedToMs }: Beginning =
       fromMs === 0 ? { start: 0 } : await log.beginning(({ time }) => time >= fromMs)
     const { leaves, isComplete } = await log.decisions(prunedToMs === undefined ? start : 0, fromMs)
@@ -86,7 +72,7 @@ export async function readRivals(
       .flatMap(({ index, bytes, envelope }) =>
         decodeEvents(envelope.payload).map((event) => ({ index, hash: leafHash(bytes), event })),
       )
-      .filter(({ event }) => matterOf(event as Named) === matter)
+      .filter(({ event }) => replacementKey(event) === key)
     return { decisions, isComplete, asOf: await log.age() }
   } catch (cause) {
     // An admin may decide without the right to read all entries.
@@ -105,10 +91,10 @@ async function foundersPolicy(
   return founders && printPolicy(policyOf(ledger, founders))
 }
 
-/** Later than all rivals, also if the clock of the admin who made one was fast. Throws OperationError `refused`. */
-export function timeAfter(rivals: Rivals | undefined, nowMs: number): number {
-  const last = lastOf(rivals?.decisions ?? [])
-  const timeMs = Math.max(nowMs, last ? timeOf(last.event) + 1 : 0)
+/** Later than the decision in force, also if the clock of the admin who made one was fast. Throws OperationError `refused`. */
+export function timeAfter(related: Related | undefined, nowMs: number): number {
+  const last = inForce(related?.decisions ?? [])
+  const timeMs = Math.max(nowMs, last ? signedMs(last.event) + 1 : 0)
   if (timeMs < nowMs + AHEAD_MS_MAX) return timeMs
   const message =
     `The decision in entry ${last!.index} is dated ${formatInstant(timeMs - 1)}, more than a day ahead, so ` +
@@ -116,35 +102,34 @@ export function timeAfter(rivals: Rivals | undefined, nowMs: number): number {
   throw new OperationError('refused', message, { index: last!.index })
 }
 
-/** As nodes choose: by the signed time, and then by the order of the ledger. */
-function lastOf(decisions: readonly FinalDecision[]): FinalDecision | undefined {
-  return decisions.toSorted((a, b) => timeOf(a.event) - timeOf(b.event)).at(-1)
-}
-
 /**
- * Call it when the decision is final. Returns its rivals, without itself. Throws OperationError `refused` if one of them is
+ * Call it when the decision is final. Returns the related decisions, without itself. Throws OperationError `refused` if one of them is
  * in force, and `verification-failed` if the node does not show the decision.
  */
 export async function confirmInForce(
   asked: Asked,
   present: MembersToSign,
   { id, hash, envelope }: Entry,
-): Promise<Rivals | undefined> {
+): Promise<Related | undefined> {
   const event = decodeEvents(envelope.payload)[0]!
-  const isOwn = (decision: FinalDecision) => equalBytes(decision.hash, hash)
+  const isOwn = (decision: HashedDecision) => equalBytes(decision.hash, hash)
   for (const endMs = performance.now() + SHOWN_WITHIN_MS; ; await sleep(POLL_MS)) {
-    const rivals = await readRivals(asked, present, event as Named, timeOf(event)).catch((cause: unknown) => {
+    const related = await readRelated(asked, present, event, signedMs(event)).catch((cause: unknown) => {
       if (!(cause instanceof OperationError)) throw cause
       const message = `The decision is final, as entry ${id}, but may not be in force. ${cause.message}`
       throw new OperationError(cause.code, message, { id }, { cause })
     })
-    if (!rivals) {
-      if (matterOf(event as Named) !== undefined) printWarning(notConfirmed(asked.rpc))
+    if (!related) {
+      if (replacementKey(event) !== undefined) printWarning(notConfirmed(asked.rpc))
       return undefined
     }
-    if (rivals.decisions.some(isOwn)) {
-      const last = lastOf(rivals.decisions)!
-      if (isOwn(last)) return { ...rivals, decisions: rivals.decisions.filter((each) => !isOwn(each)) }
+    if (related.decisions.some(isOwn)) {
+      if (!canTakeEffect(event)) {
+        const message = `The decision is final, as entry ${id}, but is not in force, because nodes cannot read it. Make it again.`
+        throw new OperationError('refused', message, { id })
+      }
+      const last = inForce(related.decisions)!
+      if (isOwn(last)) return { ...related, decisions: related.decisions.filter((each) => !isOwn(each)) }
       const message =
         `The decision is final, as entry ${id}, but is not in force: that in entry ${last.index} is dated ` +
         `later, ${last.event.time}. To replace that one, make the decision again.`

@@ -37,6 +37,8 @@ export interface HandedOn {
   readonly needed: number
   /** Of the view on which it rests. */
   readonly asOf?: AsOf
+  /** Why the node could have concealed a hold that this one replaces. */
+  readonly incomplete?: string
   /** The next steps, for people. */
   readonly next: string
 }

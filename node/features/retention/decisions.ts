@@ -3,13 +3,14 @@
 import { fromBase64 } from '../../../src/bytes.ts'
 import { decodeEvents } from '../../../src/ledger/entry-events.ts'
 import { PAYLOAD_TYPES } from '../../../src/ledger/payload-types.ts'
+import type { FinalDecision } from '../../api/decisions.ts'
 import { Projection } from '../../kernel/projection.ts'
 import type { Reader } from '../../kernel/service.ts'
-import { DECISIONS, type Decided, type Retention, retentionOf } from './rules.ts'
+import { DECISIONS, type Retention, retentionOf } from './rules.ts'
 
 export class Decisions {
   readonly #projection: Projection
-  readonly #decided: Decided[] = []
+  readonly #decided: FinalDecision[] = []
   #retention: Retention = retentionOf([])
   /** The number of decisions that `#retention` follows from. */
   #applied = 0

@@ -7,7 +7,7 @@ import { array, count, fields, type Json, type JsonObject, text, texts } from '.
 import type { Claim } from '../../../src/ledger/event.ts'
 import { maySpeak } from '../../../src/ledger/pattern.ts'
 import { ATTRIBUTE_BYTES_MAX } from '../../../src/limits.ts'
-import { timestampMs } from '../../platform/timestamp-ms.ts'
+import { byPrecedence, type FinalDecision, kindOf } from '../../api/decisions.ts'
 
 export const DECISIONS = 'dev.quantum-audit-trail.decision.'
 export const DECISION_TYPES = {
@@ -15,8 +15,6 @@ export const DECISION_TYPES = {
   hold: `${DECISIONS}hold.v1`,
   release: `${DECISIONS}release.v1`,
 } as const
-/** Decisions about retention, also in formats of later releases. */
-const KIND = /^dev\.quantum-audit-trail\.decision\.(retention|hold|release)\./
 
 interface Patterns {
   /** Patterns, in which `*` stands for any text. */
@@ -33,12 +31,6 @@ export interface Rule extends Patterns {
 export interface Hold extends Patterns {
   readonly name: string
   readonly reason: string
-}
-
-/** A decision of the admins that is final in the ledger, at the leaf `index`. */
-export interface Decided {
-  readonly index: number
-  readonly event: JsonObject
 }
 
 export interface Retention {
@@ -65,16 +57,14 @@ const QUANTUM = `${OWN}quantum.`
 
 /**
  * The rules and holds that follow from the decisions, oldest first. Throws FormatError if one that is in force cannot be
- * read, as after a later release: then nothing may be pruned. The time that the admins have signed counts, and not the place in
- * the ledger: somebody may have kept a release back, and submit it after a newer hold.
+ * read, as after a later release: then nothing may be pruned.
  */
-export function retentionOf(decisions: readonly Decided[]): Retention {
-  let rules: Decided | undefined
-  const holds = new Map<string, Decided>()
-  const timeOf = ({ event }: Decided) => timestampMs(String(event.time))
-  for (const decided of decisions.toSorted((a, b) => timeOf(a) - timeOf(b))) {
-    const { type, subject } = decided.event
-    const [, kind] = KIND.exec(String(type)) ?? []
+export function retentionOf(decisions: readonly FinalDecision[]): Retention {
+  let rules: FinalDecision | undefined
+  const holds = new Map<string, FinalDecision>()
+  for (const decided of decisions.toSorted(byPrecedence)) {
+    const { subject } = decided.event
+    const kind = kindOf(decided.event)
     if (kind === 'retention') rules = decided
     else if (kind === 'hold') holds.set(String(subject), decided)
     else if (kind === 'release') {
@@ -92,7 +82,7 @@ export function retentionOf(decisions: readonly Decided[]): Retention {
 }
 
 /** Throws FormatError if the decision is of another type, as of a later release. */
-function dataOf({ index, event }: Decided, type: string): Json | undefined {
+function dataOf({ index, event }: FinalDecision, type: string): Json | undefined {
   if (event.type === type) return event.data
   const message = `This version of qat does not know ${event.type}, the type of the decision in entry ${index}. Update the node.`
   throw new FormatError('bad-field', message, { index })

@@ -11,18 +11,16 @@ import {
   VAULT_DECISION,
   type VaultRules,
 } from '../../../src/ledger/vault-decisions.ts'
+import { byPrecedence, type FinalDecision } from '../../api/decisions.ts'
 import { ownEvent } from '../../api/own-event.ts'
 import type { EntryView } from '../../api/results.ts'
 import type { Kernel } from '../../kernel/kernel.ts'
 import { Projection, queryAll } from '../../kernel/projection.ts'
-import { timestampMs } from '../../platform/timestamp-ms.ts'
 import { ERASED_TYPE } from './erased-event.ts'
 
-export interface DecidedRules extends VaultRules {
+export interface DecidedRules extends VaultRules, FinalDecision {
   /** The entry that holds the decision. */
   readonly entry: EntryView
-  /** When the admins decided, in ms since 1970. */
-  readonly timeMs: number
 }
 
 export interface DecidedErasure extends Erasure {
@@ -98,17 +96,9 @@ export class Decided {
     return { done: [...done].sort(), pending }
   }
 
-  /**
-   * The last rules by the time that the admins have signed. Somebody may have kept an old decision back, and submit it after a
-   * newer one.
-   */
   #rulesBefore(index: number): DecidedRules | undefined {
-    let last: DecidedRules | undefined
-    for (const rules of this.#rules) {
-      if (rules.entry.index! < index && rules.timeMs >= (last?.timeMs ?? Number.NEGATIVE_INFINITY))
-        last = rules
-    }
-    return last
+    const earlier = this.#rules.filter((rules) => rules.index < index)
+    return earlier.toSorted(byPrecedence).at(-1)
   }
 }
 
@@ -116,7 +106,7 @@ export class Decided {
 function rulesIn(entry: EntryView): DecidedRules | undefined {
   try {
     const decision = decisionIn(envelopeFromJson(entry.entry), VAULT_DECISION)
-    return decision && { ...readVaultRules(decision.data), entry, timeMs: timestampMs(String(decision.time)) }
+    return decision && { ...readVaultRules(decision.data), entry, index: entry.index!, event: decision }
   } catch (error) {
     if (isSendersFault(error)) return undefined
     throw error

@@ -5,7 +5,7 @@ import type { Submission } from '../../../api/results.ts'
 import { reached } from '../../../api/stages.ts'
 import { readReply, submission } from '../../../client/replies.ts'
 import { ask } from '../../../client/rpc.ts'
-import { decisionText, printDecided, submitDecision } from '../../decision/decide.ts'
+import { decisionText, printDecided, submitFromFile } from '../../decision/decide.ts'
 import { entryToSubmit } from '../../member/admins.ts'
 import { printFollowUps } from '../../member/follow-ups.ts'
 import {
@@ -70,7 +70,7 @@ async function submit(files: readonly string[], options: Options): Promise<void>
   const entry = await entryToSubmit(first, present.membership)
   printNote(decisionText(entry))
   printBasis(present)
-  printDecided(await submitDecision(options, entry, present, endMs), options.json)
+  printDecided(await submitFromFile(options, entry, present, endMs), options.json)
 }
 
 async function submitChanges(

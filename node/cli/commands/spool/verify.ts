@@ -11,7 +11,7 @@ import {
   type Place,
   placeOf,
 } from '../../../../src/ledger/spool-chain.ts'
-import { type AsOf, asOfSentence } from '../../../../src/light/view-age.ts'
+import { asOfSentence } from '../../../../src/light/view-age.ts'
 import { actorsOf } from '../../../api/own-event.ts'
 import type { EntryView } from '../../../api/results.ts'
 import { queuesFor } from '../../../client/send-all.ts'
@@ -22,7 +22,7 @@ import { Spool, type SpoolQueue } from '../../../spool/spool.ts'
 import { type RpcOptions, rpcOption, spoolOption, tokenOption } from '../../options.ts'
 import { printJson, printText } from '../../output.ts'
 import { policyOption, type ReadTarget, readEntries, verifiedAge } from '../../read-entries.ts'
-import type { Omitted } from '../../search-check.ts'
+import type { CheckedSearch, Omitted } from '../../search-check.ts'
 
 interface Options extends RpcOptions, ReadTarget {
   readonly spool: string
@@ -62,7 +62,7 @@ export function addVerifyCommand(spool: Command): void {
     )
 }
 
-interface Verdict extends ChainReport {
+interface Verdict extends ChainReport, CheckedSearch {
   readonly spool: string
   readonly recorded: number
   readonly waiting: number
@@ -70,13 +70,11 @@ interface Verdict extends ChainReport {
   readonly discarded: readonly number[]
   /** Events of other submitters that name this spool. */
   readonly foreign: number
-  /** Absent without a trust policy. */
-  readonly asOf?: AsOf
 }
 
 async function verify(id: string | undefined, options: Options): Promise<void> {
   const verdicts: Verdict[] = []
-  let asOf: AsOf | undefined
+  let checked: CheckedSearch = {}
   if (id !== undefined) {
     const { beforeSearch } = await import('../../search-check.ts')
     const check = await beforeSearch(options)
@@ -84,17 +82,18 @@ async function verify(id: string | undefined, options: Options): Promise<void> {
     if (places.length === 0)
       throw new OperationError('not-found', `The ledger has no event of the spool ${id}.`)
     const verdict = verdictOf(id, places, { waiting: 0 })
-    asOf = await check(omittedFrom(places, verdict))
+    checked = await check(omittedFrom(places, verdict))
     verdicts.push(verdict)
   } else {
     const queues = await queuesFor(new Spool(options.spool), options.rpc)
     for (const queue of queues)
       if (!queue.statements && !queue.isDamaged) verdicts.push(await judge(queue, options))
     // The directory knows the last number, so an entry that the node leaves out is reported as missing.
-    if (verdicts.length > 0) asOf = await verifiedAge(options)
+    const asOf = verdicts.length > 0 ? await verifiedAge(options) : undefined
+    if (asOf) checked = { asOf }
   }
-  for (const verdict of verdicts) print({ ...verdict, ...(asOf && { asOf }) }, options.json === true)
-  if (asOf && !options.json) printText(asOfSentence(asOf))
+  for (const verdict of verdicts) print({ ...verdict, ...checked }, options.json === true)
+  if (checked.asOf && !options.json) printText(asOfSentence(checked.asOf))
   if (verdicts.length === 0 && !options.json) printText('Nothing was sent from this spool to this ledger.')
   const faults = verdicts.reduce((sum, { missing, broken }) => sum + missing.length + broken.length, 0)
   if (faults > 0) {

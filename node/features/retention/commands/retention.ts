@@ -11,7 +11,8 @@ import {
   printDecided,
   withDecisionOptions,
 } from '../../../cli/decision/decide.ts'
-import type { Rivals } from '../../../cli/decision/in-force.ts'
+import { patternsText } from '../../../cli/decision/holds.ts'
+import type { Related } from '../../../cli/decision/in-force.ts'
 import { type RpcOptions, rpcOption, tokenOption, wholeNumber } from '../../../cli/options.ts'
 import { printJson, printText } from '../../../cli/output.ts'
 import { readReply } from '../../../client/replies.ts'
@@ -20,7 +21,7 @@ import { inFile, readJsonInput } from '../../../platform/files.ts'
 import { OperationError } from '../../../platform/operation-error.ts'
 import { counted, factSheet, printable, table } from '../../../platform/text.ts'
 import type { RetentionView } from '../methods.ts'
-import { DECISION_TYPES, type Hold, type Rule, retentionOf, rulesFromJson } from '../rules.ts'
+import { DECISION_TYPES, type Rule, retentionOf, rulesFromJson } from '../rules.ts'
 
 const EXAMPLES = `
 Examples:
@@ -97,25 +98,13 @@ export function addRetentionCommand(program: Command): void {
     .description('place a hold that exempts events from pruning')
     .requiredOption('--reason <text>', 'reason, visible to every reader of the ledger')
   addDecision(withPatterns(hold), async (name, { source, type, reason }) => {
-    const checkHolds = (holds: readonly Hold[]) => {
-      const before = holds.find((each) => each.name === name)
-      // Patterns of both kinds are a product, so more of each never keep less.
-      const isKept = before?.sources.every((each) => source.includes(each))
-      if (!before || (isKept && before.types.every((each) => type.includes(each)))) return
-      const message =
-        `The hold "${name}" already covers other events, which would be pruned. Choose another name, or ` +
-        'repeat these patterns, too:\n' +
-        `\n${patternsText(before.sources, before.types)}`
-      throw new OperationError('refused', message)
-    }
     return {
-      checkHolds,
       decision: {
         type: DECISION_TYPES.hold,
         subject: name!,
         data: { sources: [...source], types: [...type], reason: reason! },
       },
-      explanation: `The nodes keep these events until the hold "${name}" is released:\n\n${patternsText(source, type)}`,
+      explanation: `The nodes keep these events until the hold "${name}" is released:\n\n${patternsText({ sources: source, types: type })}`,
     }
   })
   const release = retention
@@ -123,7 +112,8 @@ export function addRetentionCommand(program: Command): void {
     .argument('<name>', 'name of the hold')
     .description('end a hold')
   addDecision(release, async (name, target) => {
-    const checkHolds = async (holds: readonly Hold[]) => {
+    const checkRelated = async (related: Related | undefined) => {
+      const { holds } = related ? retentionOf(related.decisions) : await present(target)
       if (holds.some((each) => each.name === name)) return
       // Only advice, so the node's word will do.
       const names = (await present(target)).holds.map((each) => each.name)
@@ -131,7 +121,7 @@ export function addRetentionCommand(program: Command): void {
       throw new OperationError('not-found', `There is no hold "${name}". ${known}`)
     }
     return {
-      checkHolds,
+      checkRelated,
       decision: { type: DECISION_TYPES.release, subject: name!, data: {} },
       explanation: `The hold "${name}" is released. The nodes prune what is older than the rules allow.`,
     }
@@ -164,8 +154,7 @@ interface Planned {
   readonly decision: { readonly type: string; readonly subject: string; readonly data: Record<string, Json> }
   readonly explanation: string
   readonly checkMembers?: Checks['members']
-  /** Throws if the decision does not fit the holds before it. They include the one of its name, if there is one. */
-  readonly checkHolds?: (holds: readonly Hold[]) => void | Promise<void>
+  readonly checkRelated?: Checks['related']
 }
 
 /** Adds what all decisions have, and signs and submits what `plan` returns. */
@@ -177,12 +166,10 @@ function addDecision(
     .addHelpText('after', EXAMPLES)
     .action(async (argument: string | undefined, _options, self: Command) => {
       const options = self.optsWithGlobals<Given>()
-      const { decision, explanation, checkMembers, checkHolds } = await plan(argument, options)
-      const holdsIn = async (rivals: Rivals | undefined) =>
-        (rivals ? retentionOf(rivals.decisions) : await present(options)).holds
+      const { decision, explanation, checkMembers, checkRelated } = await plan(argument, options)
       const checks: Checks = {
         ...(checkMembers && { members: checkMembers }),
-        ...(checkHolds && { rivals: async (rivals) => checkHolds(await holdsIn(rivals)) }),
+        ...(checkRelated && { related: checkRelated }),
       }
       printDecided(await decide(decision, explanation, options, checks), options.json)
     })
@@ -200,10 +187,7 @@ async function status(options: RpcOptions): Promise<void> {
   const parts = [
     rules.length === 0 ? 'Everything is kept forever.' : rulesTable(rules),
     ...(keepRows ? [rowsText(keepRows)] : []),
-    ...holds.map(
-      (hold) =>
-        `${printable(`Hold ${hold.name}: ${hold.reason}`)}\n${patternsText(hold.sources, hold.types)}`,
-    ),
+    ...holds.map((hold) => `${printable(`Hold ${hold.name}: ${hold.reason}`)}\n${patternsText(hold)}`),
     factSheet([
       ['Pruned here', `${counted(entries, 'entry', 'entries')}, ${(bytes / 2 ** 20).toFixed(1)} MiB`],
       ['Complete from', `leaf ${minimumIndex}`],
@@ -219,11 +203,4 @@ function rulesTable(rules: readonly Rule[]): string {
     ['DAYS', 'SOURCES', 'TYPES'],
     rules.map(({ days, sources, types }) => [`${days}`, sources.join(', '), types.join(', ')]),
   )
-}
-
-function patternsText(sources: readonly string[], types: readonly string[]): string {
-  return factSheet([
-    ['Sources', sources.join(', ')],
-    ['Types', types.join(', ')],
-  ])
 }

@@ -51,6 +51,7 @@ export async function diff(name: string, later: string | undefined, options: Dif
       changes,
       ...(rules && { rules }),
       ...(asOf && { asOf }),
+      ...(baseline?.incomplete && { incomplete: baseline.incomplete }),
     })
     return
   }

@@ -3,7 +3,6 @@
 import { isObject, type Json, type JsonObject } from '../../../../src/json.ts'
 import { envelopeToJson } from '../../../../src/ledger/dsse.ts'
 import { SUBMITTED } from '../../../../src/ledger/payload-types.ts'
-import type { AsOf } from '../../../../src/light/view-age.ts'
 import type { EntryView } from '../../../api/results.ts'
 import { readScan, type Scan } from '../../../capture/evidence/read-scan.ts'
 import { withoutVersion } from '../../../capture/evidence/scan.ts'
@@ -13,7 +12,7 @@ import { readReport } from '../../../cli/evidence-file.ts'
 import type { RpcOptions } from '../../../cli/options.ts'
 import { printWarning } from '../../../cli/output.ts'
 import { readEntry } from '../../../cli/read-entries.ts'
-import { beforeSearch } from '../../../cli/search-check.ts'
+import { beforeSearch, type CheckedSearch } from '../../../cli/search-check.ts'
 import { summarizeJson } from '../../../cli/text/entry.ts'
 import { contextOfCall } from '../../../client/call-context.ts'
 import { OperationError } from '../../../platform/operation-error.ts'
@@ -76,7 +75,7 @@ export async function scanInLedger(name: string, options: RpcOptions): Promise<F
 export async function scanBefore(
   after: FoundScan,
   options: RpcOptions,
-): Promise<{ readonly before: FoundScan | undefined; readonly asOf: AsOf | undefined }> {
+): Promise<CheckedSearch & { readonly before: FoundScan | undefined }> {
   const { source, type, entry } = after
   const thing = withoutVersion(after.subject)
   const isSame = (found: FoundScan) =>
@@ -99,17 +98,17 @@ export async function scanBefore(
       }
     }
   }
-  if (!before) return { before, asOf: undefined }
+  if (!before) return { before }
   const isStopped = before.ref === after.ref || seen.size >= ENTRIES_MAX
   const [from, recorded] = isStopped ? [...seen].at(-1)! : [0, undefined]
-  const asOf = await check({
+  const checked = await check({
     ...{ from, to: entry?.index, fromMs: recorded ? Date.parse(recorded) : 0, question: { source, type } },
     accepts: ({ index, envelope }) =>
       !seen.has(index) &&
       SUBMITTED.includes(envelope.payloadType) &&
       scansIn({ id: '', index, recorded: '', entry: envelopeToJson(envelope) } as EntryView).some(isSame),
   })
-  return { before, asOf }
+  return { before, ...checked }
 }
 
 function scansIn(view: EntryView): FoundScan[] {

@@ -108,7 +108,7 @@ async function status(options: RpcOptions): Promise<void> {
   const check = await beforeSearch(options)
   const pages = await Array.fromAsync(readEntries(options, { type: ERASURE_DECISION }))
   const found = new Set(pages.flat().map(({ index }) => index))
-  const asOf = await check({
+  const checked = await check({
     ...{ from: 0, fromMs: 0, question: { type: ERASURE_DECISION } },
     accepts: ({ index, envelope }) =>
       !found.has(index) && decisionIn(envelope, ERASURE_DECISION) !== undefined,
@@ -120,14 +120,13 @@ async function status(options: RpcOptions): Promise<void> {
     if (seen.has(id)) continue
     seen.add(id)
     const { done, pending } = readReply(await ask(options, 'vault.progress', { erasure: id }), progressOf)
-    if (options.json)
-      printJson({ erasure: id, recorded, by: submitter, reason, done, pending, ...(asOf && { asOf }) })
+    if (options.json) printJson({ erasure: id, recorded, by: submitter, reason, done, pending, ...checked })
     const when = recorded?.slice(0, 19).replace('T', ' ') ?? '-'
     rows.push([when, submitter ?? '-', done.join(', ') || '-', pending.join(', ') || '-', reason])
   }
   const heading = ['DECIDED (UTC)', 'BY', 'DESTROYED ON', 'NOT YET ON', 'REASON']
   if (!options.json) printText(rows.length === 0 ? 'Nobody has been erased.' : table(heading, rows))
-  if (asOf) printAge(asOf, rows.length, options.json)
+  if (checked.asOf) printAge(checked.asOf, rows.length, options.json)
 }
 
 function progressOf(value: JsonObject[string]) {

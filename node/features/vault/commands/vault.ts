@@ -3,7 +3,6 @@
 import { writeFile } from 'node:fs/promises'
 import { type Command, InvalidArgumentError } from 'commander'
 import { publicKeyOfReader, readerJwk, readerKeyId } from '../../../../src/crypto/sealing-suite.ts'
-import { isSendersFault } from '../../../../src/errors.ts'
 import { object } from '../../../../src/json.ts'
 import { envelopeFromJson } from '../../../../src/ledger/dsse.ts'
 import type { ReaderGroup } from '../../../../src/ledger/key-record.ts'
@@ -18,6 +17,7 @@ import {
 import type { PlacedLeaf } from '../../../../src/light/log-tree.ts'
 import { asOfText } from '../../../../src/light/view-age.ts'
 import { WrongAnswer } from '../../../api/answers.ts'
+import { canTakeEffect, type FinalDecision, inForce } from '../../../api/decisions.ts'
 import {
   type DecisionOptions,
   decide,
@@ -36,7 +36,6 @@ import { sealing } from '../../../crypto/sealing.ts'
 import { inFile, readJsonInput, reasonOf } from '../../../platform/files.ts'
 import { OperationError } from '../../../platform/operation-error.ts'
 import { factSheet } from '../../../platform/text.ts'
-import { timestampMs } from '../../../platform/timestamp-ms.ts'
 
 const EXAMPLES = `
 Examples:
@@ -168,36 +167,29 @@ async function show(options: RpcOptions): Promise<void> {
   }
   const entry = await readEntry(options, { id })
   const decision = decisionIn(envelopeFromJson(entry.entry), VAULT_DECISION)
-  if (!decision) throw new WrongAnswer(`Entry ${entry.id} is not a decision about encrypted fields.`)
+  if (!decision || !canTakeEffect(decision))
+    throw new WrongAnswer(`Entry ${entry.id} is not a decision about encrypted fields.`)
   const { data } = decision
-  const asOf = await check({
+  const checked = await check({
     ...{ from: 0, fromMs: 0, question: { type: VAULT_DECISION } },
-    accepts: (leaf) => replaces(leaf, timestampMs(String(decision.time)), entry.index!),
+    accepts: (leaf) => replaces(leaf, { index: entry.index!, event: decision }),
   })
-  if (options.json)
-    printJson({ entry: entry.id, recorded: entry.recorded, ...(data as object), ...(asOf && { asOf }) })
+  if (options.json) printJson({ entry: entry.id, recorded: entry.recorded, ...(data as object), ...checked })
   else
     printText(
       `${factSheet([
         ['Decided', entry.recorded],
         ['By', entry.submitter],
         ['Entry', entry.id],
-        ['As of', asOf && asOfText(asOf)],
+        ['As of', checked.asOf && asOfText(checked.asOf)],
       ])}\n${rulesText(readVaultRules(data))}`,
     )
 }
 
-/** Whether nodes follow this leaf instead of the decision of that time and index. They pass over invalid rules. */
-function replaces(leaf: PlacedLeaf, timeMs: number, index: number): boolean {
-  try {
-    const decision = decisionIn(leaf.envelope, VAULT_DECISION)
-    if (!decision) return false
-    readVaultRules(decision.data)
-    return (timestampMs(String(decision.time)) - timeMs || leaf.index - index) > 0
-  } catch (error) {
-    if (isSendersFault(error)) return false
-    throw error
-  }
+/** Whether nodes follow this leaf instead of the decision that was shown. */
+function replaces({ index, envelope }: PlacedLeaf, shown: FinalDecision): boolean {
+  const event = decisionIn(envelope, VAULT_DECISION)
+  return event !== undefined && index !== shown.index && inForce([shown, { index, event }]) !== shown
 }
 
 function rulesText({ readers, holders }: VaultRules): string {
