@@ -1,6 +1,6 @@
 /**
  * Finds blocks that were certified long after the time in their seals. Validators of releases up to 99b9ae3e let a faulty
- * leader backdate its blocks. An outage between ordering and certifying looks the same, so this is a warning and no finding.
+ * leader backdate its blocks. An outage between ordering and certifying looks the same, so the audit only warns.
  */
 import { formatInstant } from '../../src/json.ts'
 import { lateMsMax } from '../../src/limits.ts'
@@ -14,12 +14,15 @@ export interface LateBlock {
   readonly certified: string
 }
 
-/** A signed summary has room for these. */
+/** Only the blocks with the longest delays are reported, so that the audit's summary fits into an entry. */
 const REPORTED_MAX = 20
-/** Nodes keep a certificate for each minute. An audit reads one for each such span of seal times, and so misses no longer delay. */
+/** To save time, an audit reads one certificate for each span of this length. It can therefore miss a delay that is shorter. */
 const SPAN_MS = 600_000
 
-/** The blocks of a run whose certificates are worth reading: the last of each span, and so the last before each gap. */
+/**
+ * Selects the blocks whose certificates the audit reads: the last one of each span. That includes the last block before every jump
+ * in the seal times, which is where a period of backdating ends.
+ */
 export function blocksToDate(places: readonly Place[]): Place[] {
   let since = places[0]?.time ?? 0
   return places.filter((_, i) => {
@@ -39,14 +42,15 @@ export class LateBlocks {
     this.#found = saved
   }
 
-  /** The latest ones, in the order of the chain. */
+  /** The blocks with the longest delays, in the order of the chain. */
   get found(): readonly LateBlock[] {
     return this.#found
   }
 
   /** @param certifiedMs of a verified certificate whose tree ends with this block */
   take({ height, time }: Place, proposer: string, certifiedMs: number): void {
-    // Genesis waits for the nodes to start. Any other block may be acknowledged late, and then wait for an election.
+    // Genesis is certified only once the nodes have started. The limit is doubled, because an honest block may be
+    // acknowledged just in time, and be certified only after an election.
     if (height === 0 || certifiedMs - time <= 2 * lateMsMax(this.#skewMs)) return
     const block = {
       block: height,

@@ -11,10 +11,10 @@ from typing import Any
 
 from .._errors import InvalidProofError, MalformedError
 from .container import COMPLETE, LIMITS
-from .doubts import index_warnings, question_warnings
 from .encoding import WHOLE_MAX, array, from_base64, instant, members, moment, parse_canonical, whole
 from .entries import ClaimedEntries, ClaimedEntry
 from .payloads import EPOCH, Epoch, claims_of, read_epoch, read_epoch_leaf
+from .proof_warnings import index_warnings, question_warnings
 from .questions import Lookup, Question, keys_of, lookups_of, read_question
 from .results import Completeness, ProofWarning
 from .tree import partial_root, sha256
@@ -120,14 +120,14 @@ def verify_complete(
                 raise incomplete(f"entry {index} differs from what its postings say")
     first = proof.epochs[0].record
     is_before_genesis = first.before_ms is None and proof.to_ms <= first.opened_ms
-    doubts = dict.fromkeys(question_warnings(proof.questions, answers, is_before_genesis, claimed.leaves))
+    warnings = dict.fromkeys(question_warnings(proof.questions, answers, is_before_genesis, claimed.leaves))
     completeness = Completeness(
         questions=proof.questions,
         period=(moment(proof.from_ms), moment(proof.to_ms)),
         listed=sorted(listed),
         not_shown=sorted(listed - {entry.index for entry in shown}),
     )
-    return completeness, [*doubts, *index_warnings(proof.to_ms, fixed_ms)]
+    return completeness, [*warnings, *index_warnings(proof.to_ms, fixed_ms)]
 
 
 def _check_epochs(proof: CompletenessProof, origin: str, entries: list[ClaimedEntry]) -> None:

@@ -9,13 +9,13 @@ from .anchors import check_anchored, parse_anchors
 from .certificate import DAY_MS, Certificate, after_now, verify_certificate
 from .complete import parse_complete, verify_complete
 from .container import ANCHORS, COMPLETE, SET, UPDATES
-from .doubts import stamp_warnings
 from .encoding import moment, reading
 from .entries import ClaimedEntry, read_entries
 from .keys import PublicKey
 from .notes import Checkpoint
 from .payloads import EPOCH, claims_of, events_of
 from .policy import Policy
+from .proof_warnings import stamp_warnings
 from .records import check_records
 from .results import Verified, VerifiedEntry
 from .updates import Update, follow, parse_updates
