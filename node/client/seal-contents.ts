@@ -31,11 +31,14 @@ import { sentence } from '../platform/text.ts'
 import { timestampMs } from '../platform/timestamp-ms.ts'
 import type { Content } from './content.ts'
 import { notify } from './notice.ts'
+import { onlyNode } from './one-node.ts'
 import { needPinnedPolicy } from './pinned-policies.ts'
 import { bundleTexts, ledgerOf, readReply } from './replies.ts'
 import { ask, type Target } from './rpc.ts'
 import { planFor, pointerOf, readSealRules, type SealPlan, withOtherSpellings } from './seal-rules.ts'
 import type { TrustedPolicy } from './session.ts'
+
+const OTHER_NODE_MS = 5_000
 
 export interface SealOptions {
   /** Places of the values, such as `data.email` or `/email`. */
@@ -146,7 +149,8 @@ async function readerGroups(policy: string | undefined, place: Place): Promise<R
   const path = spool && join(spool, 'readers', `${toHex(sha256(utf8(target.rpc))).slice(0, 16)}.json`)
   const known = path ? await readKept(path) : cache.known
   try {
-    const found = await newestRules(known, policy, place)
+    const shown = await newestRules(known, policy, place)
+    const found = known ? shown : await newestOfAll(shown, policy, place)
     cache.known = found
     if (path && found !== known) await keep(path, found, target)
     return readersIn(found)
@@ -159,6 +163,23 @@ async function readerGroups(policy: string | undefined, place: Place): Promise<R
       `readers yet. ${errorMessage(error)}`
     throw new OperationError('timed-out', message, {}, { cause: error })
   }
+}
+
+/** Without a cache, nothing else shows that one node has sent an old decision. The others need not respond. */
+async function newestOfAll(shown: JsonObject, policy: string | undefined, place: Place): Promise<JsonObject> {
+  const { nodes } = place.target
+  const others = nodes?.all.filter((rpc) => rpc !== nodes.current) ?? []
+  const how = { ...place, ledger: String(shown.ledger), timeoutMs: Math.min(place.timeoutMs, OTHER_NODE_MS) }
+  const answers = await Promise.allSettled(
+    others.map((rpc) => newestRules(shown, policy, { ...how, target: onlyNode(place.target, rpc) })),
+  )
+  const found = answers.flatMap((answer) => (answer.status === 'fulfilled' ? [answer.value] : []))
+  return found.reduce((newest, each) => (isBefore(newest, each) ? each : newest), shown)
+}
+
+/** As `byPrecedence`. The cache of an earlier release may lack the time. */
+function isBefore(one: JsonObject, other: JsonObject): boolean {
+  return (Number(one.timeMs) - Number(other.timeMs) || Number(one.index) - Number(other.index)) < 0
 }
 
 interface Readers {
@@ -210,8 +231,7 @@ async function newestRules(
   const { index, origin } = verdict.proves
   // An old decision may name readers who were removed since.
   const timeMs = timestampMs(String(decision?.time))
-  const isOlder =
-    known?.ledger === ledger && (index < Number(known.index) || timeMs < Number(known.timeMs ?? timeMs))
+  const isOlder = known?.ledger === ledger && isBefore({ index, timeMs }, known)
   if (!decision || origin !== ledger || isOlder) {
     const message =
       'Nothing was recorded: the node has sent another decision than the newest one about the readers.'

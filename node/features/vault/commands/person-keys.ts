@@ -3,10 +3,15 @@ import { array, formatInstant, instant, type Json, object } from '../../../../sr
 import { keyRecordId } from '../../../../src/ledger/key-record.ts'
 import type { ErasedPerson } from '../../../../src/ledger/vault-decisions.ts'
 import type { Asked } from '../../../cli/member/members-to-sign.ts'
+import { printWarning } from '../../../cli/output.ts'
 import { readReply, shortText } from '../../../client/replies.ts'
 import { ask } from '../../../client/rpc.ts'
 import { OperationError } from '../../../platform/operation-error.ts'
+import { counted } from '../../../platform/text.ts'
+import { fitsAnyTime } from './key-times.ts'
 import { wrappedKeys } from './wrapped-keys.ts'
+
+type Limited = Asked & { readonly timeout: number }
 
 interface Found {
   readonly keys: readonly string[]
@@ -15,16 +20,13 @@ interface Found {
 }
 
 /**
- * The id of a key is the hash of its record, which names the person. A key whose record the holder cannot read is left out;
- * holders destroy all keys of the person anyway.
+ * The id of a key is the hash of its record, which names the person. A key that cannot be verified is left out; holders destroy
+ * all keys of the person anyway.
  */
-export async function keysOfPerson(person: ErasedPerson, asked: Asked): Promise<readonly string[]> {
+export async function keysOfPerson(person: ErasedPerson, asked: Limited): Promise<readonly string[]> {
   const { keys, times } = readReply(await ask(asked, 'vault.find', { ...person }), foundIn)
   if (asked.trustNode || keys.length === 0) return keys
-  if (!times) {
-    const message = `${asked.rpc} is too old to prove whose keys these are. Ask an upgraded holder. If you trust this node, add --trust-node.`
-    throw new OperationError('verification-failed', message)
-  }
+  if (!times) return provenWithoutTimes(person, keys, asked)
   const readable = keys.filter((key) => times.has(key))
   const wrapped = await wrappedKeys(asked, readable)
   for (const key of readable) {
@@ -34,6 +36,29 @@ export async function keysOfPerson(person: ErasedPerson, asked: Asked): Promise<
     throw new OperationError('verification-failed', message, { key })
   }
   return readable
+}
+
+async function provenWithoutTimes(
+  { subject }: ErasedPerson,
+  keys: readonly string[],
+  asked: Limited,
+): Promise<readonly string[]> {
+  const wrapped = await wrappedKeys(asked, keys)
+  const endMs = performance.now() + 1_000 * asked.timeout
+  const proven: string[] = []
+  for (const key of keys) {
+    const readers = wrapped.get(key)
+    if (readers && (await fitsAnyTime(asked, key, { subject, readers }, endMs))) proven.push(key)
+  }
+  if (proven.length === keys.length) return proven
+  const unproven = `${asked.rpc} runs an earlier release, and has not proved that ${keys.length - proven.length} of ${counted(keys.length, 'key')} are this person's.`
+  const advice = 'ask an upgraded holder, or add --trust-node if you trust this one.'
+  if (proven.length === 0)
+    throw new OperationError('verification-failed', `${unproven} Nothing was signed: ${advice}`)
+  printWarning(
+    `${unproven} Holders destroy all keys of the person, but only the fields of the proven ones will be shown as erased. To name all, ${advice}`,
+  )
+  return proven
 }
 
 function foundIn(value: Json): Found {
