@@ -3,7 +3,7 @@
 import type { Step } from '../../src/light/client.ts'
 import { type LogToRead, type OpenLog, openLog } from '../../src/light/open-log.ts'
 import { CHECKPOINT_PATH, type ReadFile } from '../../src/light/tile-source.ts'
-import type { AsOf } from '../../src/light/view-age.ts'
+import { type AsOf, isStale } from '../../src/light/view-age.ts'
 import type { Declaration } from '../capture/declaration.ts'
 import { EpochIndex, NoIndex } from '../client/epoch-index.ts'
 import { withNode } from '../client/node-reader.ts'
@@ -38,6 +38,8 @@ export interface Period {
   /** The age of the view, and the verification of its certificate. */
   readonly asOf: AsOf
   readonly step: Step
+  /** The view is old and ends before the period, but a node that is up to date may show it: see `OpenLog.mayBeIdle`. */
+  readonly mayBeIdle?: true
   readonly log: LogFacts
   /** How many events of the period are not in `events`, by type. */
   readonly unread?: ReadonlyMap<string, number>
@@ -191,10 +193,13 @@ async function readRest(
     }
     onProgress(seal.firstIndex + seal.count + 1 - rest!.start, log.size - rest!.start)
   }
+  const asOf = await log.age()
+  const mayBeIdle = readToMs < toMs && isStale(asOf) && (await log.mayBeIdle())
   return {
     ...{ ...begun, ledger: log.ledger, fromMs, toMs, readToMs, log: counter.facts },
     ...(prunedToMs !== undefined && { prunedToMs }),
-    asOf: await log.age(),
+    ...(mayBeIdle && { mayBeIdle }),
+    asOf,
     step: log.step,
   }
 }

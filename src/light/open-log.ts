@@ -5,7 +5,10 @@
 import type { SignatureSuite } from '../crypto/suite.ts'
 import { errorCode, ProofError } from '../errors.ts'
 import { type Block, decodeBlock } from '../ledger/block.ts'
+import { decodeChange } from '../ledger/change.ts'
+import { readGenesis } from '../ledger/genesis.ts'
 import { PAYLOAD_TYPES } from '../ledger/payload-types.ts'
+import { EPOCH_RULES } from '../ledger/rules.ts'
 import type { Seal } from '../ledger/seal.ts'
 import { TILE_WIDTH } from '../merkle/tiles.ts'
 import type { Checkpoint } from '../notes/checkpoint.ts'
@@ -47,6 +50,8 @@ export interface OpenLog extends LogTree {
   readonly step: Step
   /** How old the view is now. */
   age(): Promise<AsOf>
+  /** Whether an honest node can show this view at any later time: under protocol version 1, an idle ledger seals no blocks. */
+  mayBeIdle(): Promise<boolean>
   /** Blocks from the one that begins at leaf `from`, up to `to`. Each is a list of leaves with the seal at the end. */
   blocks(from: number, to?: number): AsyncGenerator<Leaf[]>
   /**
@@ -215,6 +220,12 @@ export async function openLog(given: LogToRead): Promise<OpenLog> {
     }
     return found
   }
+  async function mayBeIdle(): Promise<boolean> {
+    const founded = node && (await genesis())
+    if (!founded || readGenesis(founded.bytes).membership.rules >= EPOCH_RULES) return false
+    const all = await changes.before(size)
+    return all.length >= sequence && all.every(({ envelope }) => !decodeChange(envelope.payload).rules)
+  }
   const find = (sought: Sought, range: LeafRange) => findLeaves({ tree, node, pruned }, sought, range)
   async function decisions(from: number, fromMs: number): Promise<ListedLeaves> {
     const range = { from, to: size, fromMs: async () => fromMs }
@@ -227,7 +238,18 @@ export async function openLog(given: LogToRead): Promise<OpenLog> {
   }
   return {
     ...{ ...tree, certificate: step.note, step },
-    ...{ blocks, firstLeaf, beginning, blockStart, prunedTo, genesis, submitters, find, decisions },
+    ...{
+      blocks,
+      firstLeaf,
+      beginning,
+      blockStart,
+      prunedTo,
+      genesis,
+      submitters,
+      find,
+      decisions,
+      mayBeIdle,
+    },
     age: async () => asOf({ size, signedMs, lastBlockMs: (await sealAt(size - 1))?.time }, now()),
     changes: (index) => changes.before(index),
     checkCopied: (copied, name) => checkGrowth(source, copied, checkpoint, name),

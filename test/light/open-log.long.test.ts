@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { rpcError } from '../../node/api/errors.ts'
 import { withNode } from '../../node/client/node-reader.ts'
 import { opensslSuite } from '../../node/crypto/openssl.ts'
-import { whyIncomplete } from '../../node/features/reports/questions/coverage.ts'
+import { uncoveredPart, whyIncomplete } from '../../node/features/reports/questions/coverage.ts'
 import { readPeriod } from '../../node/history/read-period.ts'
 import { exportLog } from '../../node/sinks/tiles/export-log.ts'
 import { utf8 } from '../../src/bytes.ts'
@@ -174,6 +174,21 @@ describe('the verified view', function () {
     const undecided = edited(await logToRead(await makeChain(6, 100)), PRUNED)
     await assert.rejects((await openLog(undecided)).prunedTo(), UNJUSTIFIED)
     assert.match(whyIncomplete(await readPeriod(undecided, range))!, UNJUSTIFIED)
+  })
+
+  it('takes an old view for that of an idle ledger only from a node, and under protocol version 1', async () => {
+    const range = { fromMs: TIME, toMs: TIME + 20 * DAY }
+    const now = () => TIME + 21 * DAY
+    const first = { ...(await logToRead(await makeChain(2, 2, 0, [1, 2]))), now }
+    const idle = await readPeriod(
+      withNode(first, () => Promise.reject(rpcError('method-not-found', 'No.'))),
+      range,
+    )
+    assert.equal(whyIncomplete(idle), undefined)
+    assert.match(uncoveredPart(idle)!, /latest block was recorded on .* record any event/)
+    assert.match(whyIncomplete(await readPeriod(first, range))!, /ends on/)
+    const { source, call } = await renaming()
+    assert.match(whyIncomplete(await readPeriod(withNode({ ...source, now }, call), range))!, /ends on/)
   })
 
   it('is as old as its last block, however late that was cosigned', async () => {

@@ -32,6 +32,7 @@ export function whyIncomplete(period: Period): string | undefined {
       `Entries recorded before ${minuteOf(prunedToMs)} UTC were pruned and could not be read, so exceptions may be missing. Use a node or a backup that still has them, or begin the period at least 30 days after that time.`,
     untilMs !== undefined &&
       isStale(asOf) &&
+      !period.mayBeIdle &&
       `The ledger that was read ends on ${minuteOf(untilMs)} UTC, before the period does, so exceptions may be missing. Use a node or a copy that is up to date, or end the period by that time.`,
   ]
   return notes.filter(Boolean).join(' ') || undefined
@@ -48,6 +49,9 @@ export function untilText(period: Period): string {
   return ms === undefined ? '' : ` until ${minuteOf(ms)} UTC`
 }
 
+const MAY_BE_IDLE =
+  'Under protocol version 1, the ledger may be idle, or the node may withhold later entries. To cover the rest, record any event and make the report again.'
+
 /** Undefined if the ledger covers the whole period. */
 export function uncoveredPart(period: Period): string | undefined {
   const { fromMs, foundedMs } = period
@@ -55,6 +59,7 @@ export function uncoveredPart(period: Period): string | undefined {
   const missing = [
     ...(foundedMs > fromMs ? [`It begins on ${minuteOf(foundedMs)} UTC.`] : []),
     ...(untilMs === undefined ? [] : [`Its latest block was recorded on ${minuteOf(untilMs)} UTC.`]),
+    ...(untilMs !== undefined && period.mayBeIdle ? [MAY_BE_IDLE] : []),
   ]
   return missing.length === 0 ? undefined : `The ledger covers only part of the period. ${missing.join(' ')}`
 }
