@@ -12,3 +12,5 @@ export const QUERY_LIMIT_DEFAULT = 50
 /** Texts of one query. */
 export const TEXTS_MAX = 8
 export const TEXT_CHARS_MAX = 256
+/** The longest time that a node lets an epoch last although its end is requested. Clients wait as long. */
+export const EPOCH_WAIT_MS_MAX = 3_600_000

@@ -8,6 +8,7 @@ import {
   type Inquiry,
 } from '../../src/light/complete-file.ts'
 import { INDEX_MAX } from '../../src/limits.ts'
+import { EPOCH_WAIT_MS_MAX } from '../api/limits.ts'
 import { WrongAnswer } from '../api/wrong-answer.ts'
 import { OperationError } from '../platform/operation-error.ts'
 import { pause } from './pause.ts'
@@ -109,6 +110,19 @@ export async function closeEpoch(
     const { isActive, reach, waitMs } = readReply(await call('epoch.close', asked), closingOf)
     if (!isActive || reach !== undefined) return reach
     await onWait(waitMs)
+  }
+}
+
+/**
+ * For the `onWait` of `closeEpoch`: whether it is time to give up. The wait that the node first announces is added to the
+ * deadline.
+ * @param endMs by performance.now
+ */
+export function epochDeadline(endMs: number): (waitMs: number) => boolean {
+  let extraMs = 0
+  return (waitMs) => {
+    extraMs ||= Math.min(waitMs, EPOCH_WAIT_MS_MAX)
+    return performance.now() > endMs + extraMs
   }
 }
 

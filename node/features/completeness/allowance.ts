@@ -10,10 +10,11 @@ import {
   PROMPT_EPOCHS,
 } from '../../../src/ledger/epoch.ts'
 import { PAYLOAD_TYPES } from '../../../src/ledger/payload-types.ts'
+import { EPOCH_WAIT_MS_MAX } from '../../api/limits.ts'
 
 /** Each further epoch of a day lasts longer by `stepMs`, up to `maxMs`. */
 const WITH_ENTRIES = { stepMs: 10_000, maxMs: 900_000 }
-const WITHOUT_ENTRIES = { stepMs: 120_000, maxMs: 3_600_000 }
+const WITHOUT_ENTRIES = { stepMs: 120_000, maxMs: EPOCH_WAIT_MS_MAX }
 /** Beside so many entries, the cost of an epoch is negligible, and gates would have to read them all. */
 const MANY_ENTRIES = 4_096
 

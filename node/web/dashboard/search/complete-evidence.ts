@@ -2,6 +2,7 @@
 import { describePeriod } from '../../../../src/light/complete-text.ts'
 import { askedOf } from '../../../client/complete-asked.ts'
 import { selectComplete } from '../../../client/complete-entries.ts'
+import { epochDeadline } from '../../../client/complete-epochs.ts'
 import { pause } from '../../../client/pause.ts'
 import { may } from '../ledger/access.ts'
 import { evidenceOfMany, untypedCall } from '../ledger/evidence.ts'
@@ -10,8 +11,8 @@ import { count } from '../parts/format.ts'
 import type { EventSearch } from './search.ts'
 
 const PROVABLE: readonly string[] = ['source', 'type', 'subject', 'submitter', 'from', 'to']
-/** An epoch can take a minute to close. */
-const WAIT_MS_MAX = 120_000
+/** In addition to the wait that the node announces. */
+const CLOSING_MS_MAX = 120_000
 
 /** Undefined if the validators' index can prove that the result is complete. */
 export function whyNoCompleteEvidence({ time: _, ...search }: EventSearch): string | undefined {
@@ -30,15 +31,16 @@ export async function saveCompleteEvidence(
   { time: _, ...search }: EventSearch,
   onProgress: (text: string) => void,
 ): Promise<string> {
-  const endMs = Date.now() + WAIT_MS_MAX
+  const isOver = epochDeadline(performance.now() + CLOSING_MS_MAX)
   onProgress('Requesting the list …')
   const { file, entries, records } = await selectComplete(
     untypedCall,
     { complete: askedOf(search as Record<string, string>), isListOnly: false },
-    async () => {
-      if (Date.now() > endMs)
+    async (waitMs) => {
+      if (isOver(waitMs))
         throw new Error('The validators have not signed the index of the newest events yet.')
-      onProgress('Waiting for the validators to sign the index of the newest events …')
+      const about = waitMs > 60_000 ? `, for about ${Math.ceil(waitMs / 60_000)} minutes` : ''
+      onProgress(`Waiting for the validators to sign the index of the newest events${about} …`)
       await pause(200)
     },
   )
