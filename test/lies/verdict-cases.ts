@@ -158,6 +158,6 @@ export const VERDICT_CASES: readonly Case[] = [
   },
   {
     line: 'ledger checkpoint compare URL OLD_PROOF --token AUDITOR',
-    ...{ honest: [0, /extends/], result: members('ok', 'relation', 'smaller') },
+    ...{ isDated: true, honest: [0, /extends/], result: members('ok', 'relation', 'smaller') },
   },
 ]

@@ -296,6 +296,7 @@ describe('qat ledger follow', function () {
     ]) {
       const { code, json } = await compare(...args)
       assert.deepEqual([code, json()[0]!.relation], [0, 'extends'])
+      assert.equal((json()[0]!.asOf as JsonObject).size, json()[0]!.larger)
     }
   })
 

@@ -3,6 +3,7 @@
 import { deepEqual, equal, match, ok, rejects } from 'node:assert/strict'
 import type { ChildProcess } from 'node:child_process'
 import { existsSync } from 'node:fs'
+import { writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { EntryView, NodeStatus } from '../../node/api/results.ts'
 import { startNode } from '../../node/app/start.ts'
@@ -10,6 +11,8 @@ import { connect } from '../../node/client/index.ts'
 import { readProof } from '../../node/client/proof-input.ts'
 import { createClient } from '../../node/client/transport.ts'
 import type { RetentionView } from '../../node/features/retention/methods.ts'
+import { certifiedTime } from '../../src/notes/certified-time.ts'
+import { parsePolicy } from '../../src/notes/policy.ts'
 import { qat, untilPrinted } from '../cli/run-qat.ts'
 import {
   envelopeJson,
@@ -26,8 +29,6 @@ const DAY_MS = 86_400_000
 const ENTRIES = 800
 const AT_ONCE = 50
 const STEP_MS = 180_000
-/** In this time the nodes have heard each other's new clocks. */
-const ANNOUNCED_MS = 30_000
 
 describe('a ledger whose admins let old entries go', function () {
   this.timeout(600_000)
@@ -58,7 +59,11 @@ describe('a ledger whose admins let old entries go', function () {
     equal((await qat(['prove', old, '--out', proof, ...rpc])).code, 0)
 
     Date.now = () => systemNow() + 2 * DAY_MS
-    await new Promise((resolve) => setTimeout(resolve, ANNOUNCED_MS))
+    const isCertifiedLater = async (name: string) => {
+      const { note } = await cluster.call(name, 'checkpoint.get')
+      return certifiedTime(parsePolicy(cluster.policy), note) > systemNow() + DAY_MS
+    }
+    for (const name of cluster.names) await until(() => isCertifiedLater(name), STEP_MS)
     const key = [
       '--admin-key',
       join(cluster.dir, 'admin.key'),
@@ -96,6 +101,12 @@ describe('a ledger whose admins let old entries go', function () {
     const again = await cluster.call<EntryView>('bravo', 'entry.submit', { entry: repeated, wait: 'final' })
     equal(again.id, old)
     await cluster.call('alpha', 'event.submit', { event: event(), wait: 'final' })
+
+    const rules = join(cluster.dir, 'gate.yaml')
+    const needs = '[{ phase: test, evidence: approval }]'
+    await writeFile(rules, `workloads: [{ name: app, subjects: ['*'], needs: ${needs} }]`)
+    const coverage = ['gate', 'coverage', '--rules', rules, '--days', '1', '--ledger-policy', policy]
+    match((await qat([...coverage, ...rpc], later)).stderr, /were pruned, so the chain of the release ends/)
 
     const audited = await qat(['audit', ...rpc, '--policy', policy], later)
     match(audited.stdout, /^VERIFIED.*\nPruned +\d+ entries/s)

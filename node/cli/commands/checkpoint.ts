@@ -6,6 +6,7 @@ import { isSendersFault } from '../../../src/errors.ts'
 import { evidenceToJson } from '../../../src/ledger/evidence.ts'
 import { type LedgerSource, type Step, stepLightClient, type Trusted } from '../../../src/light/client.ts'
 import { CHECKPOINT_PATH, TileSource } from '../../../src/light/tile-source.ts'
+import { asOf, asOfSentence } from '../../../src/light/view-age.ts'
 import { POLICY_BYTES_MAX } from '../../../src/limits.ts'
 import { type Checkpoint, parseCheckpoint } from '../../../src/notes/checkpoint.ts'
 import { parseNote } from '../../../src/notes/note.ts'
@@ -90,14 +91,16 @@ async function compare(a: string, b: string, options: Options): Promise<void> {
     const message = `Nothing is compared: the trees have ${from} and ${to} leaves. Give a log that has the larger one with --from.`
     throw new OperationError('not-judged', message, { from, to })
   }
-  const { outcome, evidence } = await follow(known.trusted, larger, log)
+  const nowMs = Date.now()
+  const { outcome, evidence, ageMs } = await follow(known.trusted, larger, log, nowMs)
+  const age = asOf({ size: to, signedMs: nowMs - ageMs }, nowMs)
   const split = outcome === 'split-view' ? { evidence } : undefined
   const files = split ? await writeEvidence('.', split.evidence) : []
   if (split) process.exitCode = EXIT.refused
   if (options.json) {
     const relation = split ? 'contradiction' : from === to ? 'same' : 'extends'
     const evidence = split && { evidence: split.evidence.map(evidenceToJson), files }
-    printJson({ ok: !split, relation, smaller: from, larger: to, ...evidence })
+    printJson({ ok: !split, relation, smaller: from, larger: to, ...evidence, asOf: age })
   } else if (split) {
     const who = split.evidence.length === 0 ? 'No validator signed both.' : ''
     printText(
@@ -106,6 +109,7 @@ async function compare(a: string, b: string, options: Options): Promise<void> {
   } else if (from === to) printText(`Both certificates certify the same tree of ${to} leaves.`)
   else
     printText(`${larger.name} (${to} leaves) extends ${smaller.name} (${from} leaves): nothing was changed.`)
+  if (!options.json) printText(asOfSentence(age))
 }
 
 async function readSide(name: string, openLog: (place: string) => TileSource): Promise<Side> {
@@ -135,14 +139,19 @@ async function policyFor({ checkpoint }: Side, given: string | undefined): Promi
  * Verifies a certificate and compares it with the trusted one, if there is one. The members may have changed since the
  * policy: the log has the changes, and the light client verifies them.
  */
-async function follow(trusted: Trusted, { name, note }: Side, log: TileSource | undefined): Promise<Step> {
+async function follow(
+  trusted: Trusted,
+  { name, note }: Side,
+  log: TileSource | undefined,
+  nowMs = Date.now(),
+): Promise<Step> {
   const source: LedgerSource = {
     certificate: async () => note,
     policyUpdates: async (since) => log?.policyUpdates(since) ?? [],
     growth: (size, end) => log!.growth(size, end).catch(noProof),
   }
   try {
-    return await stepLightClient(opensslSuite, trusted, source, Date.now())
+    return await stepLightClient(opensslSuite, trusted, source, nowMs)
   } catch (cause) {
     if (!isSendersFault(cause)) throw cause
     if (cause.code === 'bad-consistency') return noProof(cause)

@@ -1,7 +1,7 @@
 /** `qat gate coverage`: which evidence is missing, by subject and phase. */
 
 import { withoutVersion } from '../../../capture/evidence/scan.ts'
-import { printJson, printText } from '../../../cli/output.ts'
+import { printJson, printText, printWarning } from '../../../cli/output.ts'
 import { printAge } from '../../../cli/print-age.ts'
 import { commitsOf } from '../../../history/commits.ts'
 import type { RecordedEvent } from '../../../history/recorded-event.ts'
@@ -11,6 +11,7 @@ import { daysOfAll, type GateRules, workloadOf } from '../gate-rules.ts'
 import { selectionOf, unreadGroups } from '../gate-selection.ts'
 import { Judge, type Judged, type JudgeOptions } from '../judge.ts'
 import { dataFor, loadRules } from '../rules-file.ts'
+import { warningsOf } from '../vouching.ts'
 import { readingOf, warnIfIncomplete } from './open-log.ts'
 import type { CoverageOptions } from './options.ts'
 
@@ -31,9 +32,11 @@ export async function showCoverage(options: CoverageOptions): Promise<void> {
     earlier: selectionOf(unreadGroups(rules, [])),
     withData: dataFor(loaded),
   })
-  const { events, asOf } = recent
+  const { events, asOf, prunedToMs } = recent
   const incomplete = warnIfIncomplete(recent)
-  const covered = coverageOf(events, rules, Date.now(), days, { verifier }).map((each) =>
+  const warnings = warningsOf([], false, prunedToMs)
+  for (const warning of warnings) printWarning(warning)
+  const covered = coverageOf(events, rules, Date.now(), days, { verifier, prunedToMs }).map((each) =>
     recent.isWhole ? each : undecided(each),
   )
   if (options.json) {
@@ -42,7 +45,7 @@ export async function showCoverage(options: CoverageOptions): Promise<void> {
         ...{ phase, evidence, met: against === undefined },
         ...(against !== undefined && { against }),
       }))
-      printJson({ subject, workload, needs, asOf, ...incomplete })
+      printJson({ subject, workload, needs, asOf, ...incomplete, ...(warnings.length > 0 && { warnings }) })
     }
   } else printText(textOf(covered, options.policy, days))
   printAge(asOf, covered.length, options.json)
