@@ -86,7 +86,8 @@ export class Holes {
 
   /**
    * As many as the present membership demands. But a node that is far behind may have no link to the validators that joined
-   * later. It then needs all that it knows, and at least as many as its own membership demands.
+   * later, and would wait for ever. It then needs all that it knows, and at least as many as its own membership demands. The
+   * threat model states what that costs.
    */
   #needed(present: Membership): number {
     const applied = this.#ports.store.members.newest
