@@ -8,10 +8,12 @@ import type { Connection, MessageStream, Stream } from '@libp2p/interface'
 import { lpStream } from '@libp2p/utils'
 import { multiaddr } from '@multiformats/multiaddr'
 import { opensslSuite } from '../../node/crypto/openssl.ts'
+import { REDIAL_MS } from '../../node/net/dial-schedule.ts'
 import { protocols } from '../../node/net/frames.ts'
 import { createNetwork } from '../../node/net/libp2p-network.ts'
 import { FRAME, type Network, type NetworkHandlers, type PeerRecord, TOPICS } from '../../node/net/network.ts'
 import { peerIdOf } from '../../node/net/peer-id.ts'
+import { type Clock, systemClock } from '../../node/platform/clock.ts'
 import { createLogger } from '../../node/platform/logger.ts'
 import { createMeters } from '../../node/platform/metrics.ts'
 import { fromUtf8, utf8 } from '../../src/bytes.ts'
@@ -46,6 +48,24 @@ describe('a network of two members', function () {
   let nodes: PeerRecord[]
   let alpha: Network
   let bravo: Network
+  /** When alpha last looked for connections without gossip. */
+  let upkeepMs = 0
+  const clock: Clock = {
+    ...systemClock,
+    every: (ms, run) =>
+      systemClock.every(ms, () => {
+        if (ms === REDIAL_MS) upkeepMs = Date.now()
+        run()
+      }),
+  }
+  /** Waits until alpha has judged the connections that are open now. */
+  const untilUpkeep = (meanwhile?: () => Promise<unknown>) => {
+    const dueMs = Date.now() + SUBSCRIBE_MS
+    return until(async () => {
+      await meanwhile?.()
+      return upkeepMs > dueMs
+    })
+  }
 
   before(async () => {
     const ports = await freePorts(2)
@@ -64,7 +84,10 @@ describe('a network of two members', function () {
         listen: [address(i)],
         logger,
         meters,
-        links: linkOptions(opensslSuite.signer('ML-DSA-65', seeds[self])),
+        links: {
+          ...linkOptions(opensslSuite.signer('ML-DSA-65', seeds[self])),
+          ...(self === 'alpha' && { clock }),
+        },
         subscribeMs: SUBSCRIBE_MS,
       })
       network.setPeers({ nodes, former: new Map() })
@@ -91,13 +114,10 @@ describe('a network of two members', function () {
     await until(() => bravo.peers().length === 1)
     answer = async (from) => utf8(`for ${from}`)
     assert.equal(fromUtf8(await bravo.request('alpha', Uint8Array.of(1), 5_000)), 'for bravo')
-    // gossipsub subscribes and remembers scores for a second.
-    await sleep(1_500)
+    // gossipsub remembers scores for a second, which is less than the time to subscribe.
+    await untilUpkeep()
     heard.length = 0
-    for (let i = 0; i < 5; i++) {
-      await publish()
-      await sleep(100)
-    }
+    await untilUpkeep(publish)
     assert.deepEqual(heard, [])
     alpha.setPeers({ nodes, former: new Map() })
     await until(() => alpha.peers().length === 1 && bravo.peers().length === 1)
@@ -208,7 +228,7 @@ describe('a network of two members', function () {
 
       mute.services.pubsub.subscribe(protocols(GENESIS_ID).topic(TOPICS[0]))
       const second = await mute.dial(multiaddr(nodes[0]!.addresses[0]!))
-      await new Promise((resolve) => setTimeout(resolve, 2 * SUBSCRIBE_MS))
+      await untilUpkeep()
       assert.equal(second.status, 'open')
       assert.deepEqual(alpha.peers(), ['bravo', 'echo'])
     } finally {
@@ -305,7 +325,7 @@ describe('a network of two members', function () {
     await once(server, 'listening')
     const whenLinked = async ([link]: readonly Connection[]) => {
       // Until then alpha might end it for want of gossip.
-      await sleep(2 * SUBSCRIBE_MS)
+      await untilUpkeep()
       assert.ok(alpha.peers().includes('echo'))
       gone.length = 0
       await test(wire!, link!)
