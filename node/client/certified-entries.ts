@@ -3,7 +3,7 @@
  * seal of a block covers the ids of its entries, so one inclusion proof verifies all entries of a block.
  */
 
-import { fromBase64, fromHex } from '../../src/bytes.ts'
+import { fromHex } from '../../src/bytes.ts'
 import { keyId } from '../../src/crypto/keys.ts'
 import type { SignatureSuite } from '../../src/crypto/suite.ts'
 import { isSendersFault } from '../../src/errors.ts'
@@ -23,11 +23,11 @@ import { verifyInclusion } from '../../src/merkle/verify.ts'
 import type { Checkpoint } from '../../src/notes/checkpoint.ts'
 import { parsePolicy } from '../../src/notes/policy.ts'
 import { agree, WrongAnswer } from '../api/answers.ts'
-import type { BlockView, CheckpointView, EntryView, GenesisView } from '../api/results.ts'
+import type { BlockView, CheckpointView, EntryView } from '../api/results.ts'
 import { groupBy } from '../platform/group-by.ts'
 import { OperationError } from '../platform/operation-error.ts'
 import { pause } from './pause.ts'
-import { policyUpdates, readReply } from './replies.ts'
+import { genesisBytes, policyUpdates, readReply } from './replies.ts'
 import { askUntil, type Target } from './rpc.ts'
 import type { TrustedPolicy } from './session.ts'
 
@@ -170,8 +170,7 @@ export class CertifiedEntries {
       if (end > (known.members?.end ?? 0)) known.members = { sequence, end }
     }
     if (!known.members) {
-      const { genesis } = (await this.#call('genesis.get')) as unknown as GenesisView
-      const { leaves } = decodeBlock(fromBase64(genesis))
+      const { leaves } = decodeBlock(readReply(await this.#call('genesis.get'), genesisBytes))
       await this.#verifyLeaf(leafHash(leaves.at(-1)!), leaves.length - 1, tree)
       for (const leaf of leaves) this.#addMember(leaf, 0)
       return reach(0, leaves.length)

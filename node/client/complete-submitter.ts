@@ -1,18 +1,17 @@
 /** Finds the ledger's record of the submitter that a question names. The proof then shows that record. Runs in browsers, too. */
-import { fromBase64 } from '../../src/bytes.ts'
-import { type Json, object } from '../../src/json.ts'
-import { type Block, decodeBlock } from '../../src/ledger/block.ts'
+import { decodeBlock } from '../../src/ledger/block.ts'
 import { decodeEnvelope } from '../../src/ledger/dsse.ts'
 import type { Member } from '../../src/ledger/member.ts'
 import { memberIn } from '../../src/light/block-leaves.ts'
 import type { IndexedLeaf } from '../../src/light/collect-proof-set.ts'
 import { whyNoSubmitter } from '../../src/light/unanswerable.ts'
 import { MORE_UPDATE_FILES } from '../../src/light/update-files.ts'
+import { updatesAfter } from '../../src/light/update-pages.ts'
 import { POLICY_UPDATES_MAX } from '../../src/limits.ts'
 import { WrongAnswer } from '../api/wrong-answer.ts'
 import { unanswerable } from './complete-asked.ts'
 import type { Call } from './complete-epochs.ts'
-import { policyUpdates, readReply } from './replies.ts'
+import { genesisBytes, policyUpdates, readReply } from './replies.ts'
 
 /** As many as a proof can follow. The changes are not verified here, so a node could otherwise send them without end. */
 const CHANGES_MAX = POLICY_UPDATES_MAX * (1 + MORE_UPDATE_FILES.length)
@@ -35,19 +34,14 @@ async function* memberRecords(
   call: Call,
 ): AsyncGenerator<IndexedLeaf & { readonly member: Member | undefined }> {
   const read = (leaf: Uint8Array, index: number) => ({ index, leaf, member: memberIn(decodeEnvelope(leaf)) })
-  yield* readReply(await call('genesis.get', {}), (value) => genesisIn(value).leaves.map(read))
-  for (let since = 0; since <= CHANGES_MAX; ) {
-    const updates = readReply(await call('policy.updates', { since }), policyUpdates)
-    if (updates.length === 0) return
-    for (const { leaf, proof, change } of updates) {
-      if (change.sequence !== ++since) throw new WrongAnswer('Its membership changes are out of order.')
-      yield read(leaf, proof.index)
-    }
+  yield* readReply(await call('genesis.get', {}), (value) =>
+    decodeBlock(genesisBytes(value)).leaves.map(read),
+  )
+  const pageAfter = async (since: number) => readReply(await call('policy.updates', { since }), policyUpdates)
+  let sequence = 0
+  for await (const { leaf, proof, change } of updatesAfter(0, pageAfter)) {
+    if (change.sequence !== ++sequence) throw new WrongAnswer('Its membership changes are out of order.')
+    if (sequence > CHANGES_MAX) throw new WrongAnswer(`It sends more than ${CHANGES_MAX} membership changes.`)
+    yield read(leaf, proof.index)
   }
-  throw new WrongAnswer(`It sends more than ${CHANGES_MAX} membership changes.`)
-}
-
-function genesisIn(value: Json): Block {
-  const { genesis } = object(value, 'The response')
-  return decodeBlock(fromBase64(typeof genesis === 'string' ? genesis : ''))
 }

@@ -1,5 +1,6 @@
 /** Fetches the changes of the members from a node. */
 import { isSendersFault } from '../../src/errors.ts'
+import { updatesAfter } from '../../src/light/update-pages.ts'
 import type { PolicyUpdate } from '../../src/light/updates.ts'
 import { OperationError } from '../platform/operation-error.ts'
 import { policyUpdates, readReply } from './replies.ts'
@@ -16,20 +17,17 @@ export async function followUpdates<T>(
   endMs?: number,
 ): Promise<{ readonly updates: readonly PolicyUpdate[]; readonly followed: T }> {
   const updates: PolicyUpdate[] = []
-  async function* changes(): AsyncGenerator<PolicyUpdate> {
-    for (;;) {
-      const params = { since: since + updates.length }
-      const reply = await (endMs === undefined
-        ? ask(target, 'policy.updates', params, UPDATES_MS)
-        : askUntil(target, 'policy.updates', () => params, endMs - performance.now()))
-      const page = readReply(reply, policyUpdates)
-      if (page.length === 0) return
-      updates.push(...page)
-      yield* page
-    }
+  async function pageAfter(at: number): Promise<PolicyUpdate[]> {
+    const params = { since: at }
+    const reply = await (endMs === undefined
+      ? ask(target, 'policy.updates', params, UPDATES_MS)
+      : askUntil(target, 'policy.updates', () => params, endMs - performance.now()))
+    const page = readReply(reply, policyUpdates)
+    updates.push(...page)
+    return page
   }
   try {
-    return { followed: await verify(changes()), updates }
+    return { followed: await verify(updatesAfter(since, pageAfter)), updates }
   } catch (cause) {
     if (!isSendersFault(cause)) throw cause
     const message = `The node sent invalid membership changes. ${cause.message}`

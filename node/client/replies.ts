@@ -4,7 +4,7 @@ import { errorMessage, FormatError } from '../../src/errors.ts'
 import { array, count, type Json, type JsonObject, object, oneOf, text } from '../../src/json.ts'
 import type { BundleTexts } from '../../src/light/bundle.ts'
 import { decodePolicyUpdates, type PolicyUpdate } from '../../src/light/updates.ts'
-import { INDEX_MAX } from '../../src/limits.ts'
+import { BLOCK_BYTES_MAX, INDEX_MAX } from '../../src/limits.ts'
 import type { RpcError } from '../api/errors.ts'
 import { EVENTS_PER_CALL_MAX } from '../api/limits.ts'
 import type { EntryView, EventPlace, Submission } from '../api/results.ts'
@@ -93,6 +93,11 @@ export function bundleTexts(value: Json): BundleTexts & { readonly id: string } 
     ...records,
     policy: part('policy'),
   }
+}
+
+/** The block in the answer to `genesis.get`. It is not verified yet. */
+export function genesisBytes(value: Json): Uint8Array {
+  return fromBase64(text(object(value, 'The response').genesis, '"genesis"', 2 * BLOCK_BYTES_MAX))
 }
 
 /** The answer to `policy.updates`. The changes are not verified yet. */

@@ -1,5 +1,5 @@
 /** Finds out whether a trust policy and a fingerprint belong to one ledger, although its members have changed in between. */
-import { fromBase64, fromHex, toHex, utf8 } from '../../src/bytes.ts'
+import { fromHex, toHex, utf8 } from '../../src/bytes.ts'
 import { sha256 } from '../../src/crypto/hash.ts'
 import { QatError } from '../../src/errors.ts'
 import { array, object, text } from '../../src/json.ts'
@@ -14,7 +14,7 @@ import { withChangeCount } from '../../src/notes/fingerprint.ts'
 import { type Policy, parsePolicy, printPolicy } from '../../src/notes/policy.ts'
 import { opensslSuite } from '../crypto/openssl.ts'
 import { walkMembers, walkPolicy } from './policy-walk.ts'
-import { readReply } from './replies.ts'
+import { genesisBytes, readReply } from './replies.ts'
 import { ask, type Target } from './rpc.ts'
 
 /** The SHA-256 of a policy file is recognized without a node, if its ledger has had no more changes than this. */
@@ -23,9 +23,7 @@ const PATH_HASHES_MAX = 64
 
 /** As the node claims it. */
 export async function genesisOf(node: Target): Promise<Genesis> {
-  return readReply(await ask(node, 'genesis.get'), (reply) =>
-    readGenesis(fromBase64(String(object(reply, 'Genesis').genesis))),
-  )
+  return readReply(await ask(node, 'genesis.get'), (reply) => readGenesis(genesisBytes(reply)))
 }
 
 /**

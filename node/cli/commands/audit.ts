@@ -2,9 +2,7 @@
 
 import { stat } from 'node:fs/promises'
 import type { Command } from 'commander'
-import { fromBase64 } from '../../../src/bytes.ts'
 import { FormatError, isSendersFault } from '../../../src/errors.ts'
-import { object } from '../../../src/json.ts'
 import { readGenesis } from '../../../src/ledger/genesis.ts'
 import { policyOf } from '../../../src/ledger/membership.ts'
 import { type AsOf, asOf, asOfText } from '../../../src/light/view-age.ts'
@@ -23,7 +21,7 @@ import { unanswerable } from '../../client/complete-asked.ts'
 import { nodeAddress } from '../../client/connection.ts'
 import { isUrl, logFiles, type TokenOf, tokensOf } from '../../client/log-files.ts'
 import { needPinnedPolicy, readPolicy } from '../../client/pinned-policies.ts'
-import { readReply } from '../../client/replies.ts'
+import { genesisBytes, readReply } from '../../client/replies.ts'
 import { askUntil, type Target } from '../../client/rpc.ts'
 import { storedCertificate, syncFrom } from '../../client/sync-source.ts'
 import { useNativeCode } from '../../crypto/native.ts'
@@ -208,10 +206,7 @@ async function sourceOf({ rpc, tiles, backup }: Options, tokenOf: TokenOf): Prom
   const token = tokenOf(rpc!)
   const node: Target = { rpc: rpc!, ...(token !== undefined && { token }) }
   const genesis = async () =>
-    readReply(await askUntil(node, 'genesis.get', () => ({}), QUESTION_MS), (value) => {
-      const { genesis: text } = object(value, 'The genesis')
-      return fromBase64(typeof text === 'string' ? text : '')
-    })
+    readReply(await askUntil(node, 'genesis.get', () => ({}), QUESTION_MS), genesisBytes)
   return nodeSource(
     rpc!,
     genesis,

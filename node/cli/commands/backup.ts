@@ -2,11 +2,10 @@
 import { access } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Command } from 'commander'
-import { fromBase64 } from '../../../src/bytes.ts'
 import { count, object } from '../../../src/json.ts'
 import { encodeSyncAnswer } from '../../../src/light/sync.ts'
 import { nodeAddress } from '../../client/connection.ts'
-import { readReply } from '../../client/replies.ts'
+import { genesisBytes, readReply } from '../../client/replies.ts'
 import { askUntil, type Target } from '../../client/rpc.ts'
 import { syncFrom } from '../../client/sync-source.ts'
 import { useNativeCode } from '../../crypto/native.ts'
@@ -120,10 +119,7 @@ async function backup({ token, dir, out, force, json, ...options }: Options): Pr
 
 async function runningNode(node: Target): Promise<Source> {
   const ask = (method: string) => askUntil(node, method, () => ({}), QUESTION_MS)
-  const genesis = readReply(await ask('genesis.get'), (value) => {
-    const { genesis: text } = object(value, 'The genesis')
-    return fromBase64(typeof text === 'string' ? text : '')
-  })
+  const genesis = readReply(await ask('genesis.get'), genesisBytes)
   const target = readReply(await ask('checkpoint.get'), (value) => {
     return count(object(value, 'The checkpoint').height, '"height"')
   })

@@ -1,9 +1,6 @@
-/** Asks a node for the ledger that a new node is to join, or to observe. */
-import { fromBase64 } from '../../../src/bytes.ts'
 import { type Json, object } from '../../../src/json.ts'
 import type { Membership } from '../../../src/ledger/membership.ts'
-import { BLOCK_BYTES_MAX } from '../../../src/limits.ts'
-import { isEntryId, readReply, shortText } from '../../client/replies.ts'
+import { genesisBytes, isEntryId, readReply, shortText } from '../../client/replies.ts'
 import { askUntil } from '../../client/rpc.ts'
 import { OperationError } from '../../platform/operation-error.ts'
 import type { RpcOptions } from '../options.ts'
@@ -30,10 +27,7 @@ export async function ledgerToJoin(
 }
 
 function genesisReply(value: Json): { id: string; block: Uint8Array } {
-  const found = object(value, 'The genesis')
-  const spelled = typeof found.genesis === 'string' ? found.genesis : shortText(found.genesis, '"genesis"')
-  if (spelled.length > 2 * BLOCK_BYTES_MAX) throw new OperationError('file', 'The genesis block is too long.')
-  return { id: shortText(found.id, '"id"'), block: fromBase64(spelled) }
+  return { id: shortText(object(value, 'The genesis').id, '"id"'), block: genesisBytes(value) }
 }
 
 /** The user must know the genesis id. The node at --rpc is not trusted to name it. */

@@ -1,4 +1,5 @@
 /** Makes the proof of the entries on which a report rests, and of the gaps that it has found. */
+
 import { toHex, utf8 } from '../../../src/bytes.ts'
 import { keyId } from '../../../src/crypto/keys.ts'
 import { decodeBlock } from '../../../src/ledger/block.ts'
@@ -13,6 +14,7 @@ import { encodeProofSet } from '../../../src/light/proof-set.ts'
 import type { PlacedLeaf } from '../../../src/light/records.ts'
 import { type ReadFile, TileSource } from '../../../src/light/tile-source.ts'
 import { encodeUpdateFiles } from '../../../src/light/update-files.ts'
+import { updatesAfter } from '../../../src/light/update-pages.ts'
 import type { PolicyUpdate } from '../../../src/light/updates.ts'
 import { leafHash } from '../../../src/merkle/hash.ts'
 import { TILE_WIDTH } from '../../../src/merkle/tiles.ts'
@@ -154,13 +156,10 @@ async function allUpdates(
   size: number,
   inForce = Number.POSITIVE_INFINITY,
 ): Promise<PolicyUpdate[]> {
+  const pageAfter = async (since: number) =>
+    since > inForce ? [] : (await source.policyUpdates(since)).filter(({ proof }) => proof.index < size)
   const updates: PolicyUpdate[] = []
-  while (updates.length <= inForce) {
-    const next = await source.policyUpdates(updates.length)
-    const known = next.filter((update) => update.proof.index < size)
-    updates.push(...known)
-    if (known.length === 0) break
-  }
+  for await (const update of updatesAfter(0, pageAfter)) updates.push(update)
   return updates
 }
 

@@ -2,6 +2,7 @@
 import { fromBase64, toHex } from '../../../../src/bytes.ts'
 import { keyId } from '../../../../src/crypto/keys.ts'
 import { type Member, memberFromJson } from '../../../../src/ledger/member.ts'
+import { updatesAfter } from '../../../../src/light/update-pages.ts'
 import { decodePolicyUpdates } from '../../../../src/light/updates.ts'
 import { leafHash } from '../../../../src/merkle/hash.ts'
 import type { MembershipView } from '../../../api/results.ts'
@@ -22,17 +23,13 @@ export async function listMembers(
   signal: AbortSignal,
 ): Promise<readonly ListedMember[]> {
   const changes = new Map<string, NonNullable<ListedMember['change']>>()
-  for (let since = 0; since < sequence; ) {
-    const { updates } = await call('policy.updates', { since }, { signal })
-    const found = decodePolicyUpdates(fromBase64(updates))
-    // The newest change may have no certificate yet.
-    if (found.length === 0) break
-    for (const { change, leaf } of found) {
-      if ('put' in change.what) {
-        changes.set(change.what.put.name, { sequence: change.sequence, id: toHex(leafHash(leaf)) })
-      }
-    }
-    since += found.length
+  const pageAfter = async (since: number) =>
+    since < sequence
+      ? decodePolicyUpdates(fromBase64((await call('policy.updates', { since }, { signal })).updates))
+      : []
+  for await (const { change, leaf } of updatesAfter(0, pageAfter)) {
+    if ('put' in change.what)
+      changes.set(change.what.put.name, { sequence: change.sequence, id: toHex(leafHash(leaf)) })
   }
   return Promise.all(
     members.map(async (record) => {
