@@ -8,7 +8,7 @@ import { readReply, shortText } from '../../../client/replies.ts'
 import { ask } from '../../../client/rpc.ts'
 import { OperationError } from '../../../platform/operation-error.ts'
 import { counted } from '../../../platform/text.ts'
-import { fitsAnyTime } from './key-times.ts'
+import { fitsAnyTime, timesOfFirstUse } from './key-times.ts'
 import { wrappedKeys } from './wrapped-keys.ts'
 
 type Limited = Asked & { readonly timeout: number }
@@ -45,11 +45,11 @@ async function provenWithoutTimes(
 ): Promise<readonly string[]> {
   const wrapped = await wrappedKeys(asked, keys)
   const endMs = performance.now() + 1_000 * asked.timeout
-  const proven: string[] = []
-  for (const key of keys) {
-    const readers = wrapped.get(key)
-    if (readers && (await fitsAnyTime(asked, key, { subject, readers }, endMs))) proven.push(key)
-  }
+  const starts = new Map<string, number[]>()
+  for (const key of wrapped.keys()) starts.set(key, await timesOfFirstUse(asked, key, endMs))
+  const proven = keys.filter((key) =>
+    fitsAnyTime(key, { subject, readers: wrapped.get(key) ?? [] }, starts.get(key) ?? []),
+  )
   if (proven.length === keys.length) return proven
   const unproven = `${asked.rpc} runs an earlier release, and has not proved that ${keys.length - proven.length} of ${counted(keys.length, 'key')} are this person's.`
   const advice = 'ask an upgraded holder, or add --trust-node if you trust this one.'
