@@ -2,6 +2,7 @@
 import { deepEqual, equal, match } from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { connect } from '../../node/client/index.ts'
 import type { JsonObject } from '../../src/json.ts'
 import { qat, scratch } from '../cli/run-qat.ts'
 import { type TestCluster, until } from '../support/cluster.ts'
@@ -44,17 +45,19 @@ describe('encrypted fields through a faulty or older node', function () {
 
   const policy = () => ['--policy', join(cluster.dir, 'policy')]
   const admin = () => ['--admin-key', join(cluster.dir, 'admin.key'), ...policy()]
-  const run = (args: string[], rpc = liar.url) =>
-    qat([...args, '--json'], { env: { QAT_RPC: rpc, QAT_TOKEN: cluster.token, QAT_SPOOL: path('spool') } })
-  async function succeed(args: string[], rpc?: string): Promise<JsonObject> {
-    const { code, stdout, stderr, json } = await run(args, rpc)
+  const run = (args: string[]) =>
+    qat([...args, '--json'], {
+      env: { QAT_RPC: liar.url, QAT_TOKEN: cluster.token, QAT_SPOOL: path('spool') },
+    })
+  async function succeed(args: string[]): Promise<JsonObject> {
+    const { code, stdout, stderr, json } = await run(args)
     equal(code, 0, stdout + stderr)
     return json()[0]!
   }
   const payloadOf = ({ payload }: JsonObject) => JSON.parse(atob(String(payload)))
   const keysOf = async (subject: string) =>
     (await cluster.call('alpha', 'vault.find', { subject, salt: 'a'.repeat(64) })).keys
-  async function seal(person: string, rpc?: string): Promise<string[]> {
+  async function seal(person: string): Promise<string[]> {
     const event = [
       '--source',
       '/shop',
@@ -65,10 +68,16 @@ describe('encrypted fields through a faulty or older node', function () {
       '--data',
       '{"email":"a@example.org"}',
     ]
-    await succeed(
-      ['log', ...event, '--seal', 'data.email', '--data-subject', person, '--require', ...policy()],
-      rpc,
-    )
+    await succeed([
+      'log',
+      ...event,
+      '--seal',
+      'data.email',
+      '--data-subject',
+      person,
+      '--require',
+      ...policy(),
+    ])
     return keysOf(person)
   }
   const erase = (person: string, ...args: string[]) =>
@@ -76,7 +85,11 @@ describe('encrypted fields through a faulty or older node', function () {
 
   it('are for the newest readers that any node shows to a sender without a cache', async () => {
     liar.lies['vault.rules'] = () => oldRules
-    const keys = await seal('anna', `${liar.url},${cluster.url('alpha')}`)
+    const { token, policy } = cluster
+    const ledger = await connect({ rpc: [liar.url, cluster.url('alpha')], token, policy })
+    const event = { source: '/shop', type: 'order', subject: 'order', data: { email: 'a@example.org' } }
+    await ledger.record(event, { seal: ['data.email'], dataSubject: 'anna' })
+    const keys = await keysOf('anna')
     const [{ readers }] = (await cluster.call('alpha', 'vault.get', { keys })).keys
     deepEqual(
       readers.map((each) => each.reader),

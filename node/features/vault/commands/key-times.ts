@@ -14,7 +14,11 @@ import { timestampMs } from '../../../platform/timestamp-ms.ts'
 const DISTANCE_MS_MAX = 30_000
 
 /** Whether the record has this id with a time near one of `starts`. The hash proves it, so these need not be trusted. */
-export function fitsAnyTime(key: string, record: Omit<KeyRecord, 'time'>, starts: readonly number[]): boolean {
+export function fitsAnyTime(
+  key: string,
+  record: Omit<KeyRecord, 'time'>,
+  starts: readonly number[],
+): boolean {
   // As `keyRecordId`, but the record is encoded only once.
   const bytes = Buffer.from(canonicalJson(keyRecordJson({ ...record, time: formatInstant(0) })))
   const at = bytes.lastIndexOf(formatInstant(0))
