@@ -67,8 +67,8 @@ const FOLDERS = [
 /** The directory of a source, a sink or another feature, such as "sinks/tiles". */
 const featureOf = (path: string) => /^\/?node\/((?:sources|sinks|features)\/[\w-]+)\//.exec(path)?.[1]
 
-/** Features that others may import: the files of the log, the connectors, and the keys of KMEs. */
-const SHARED_FEATURES = ['sinks/tiles', 'sources/webhooks', 'features/qkd']
+/** Features that others may import: the files of the log, what sources have in common, and the keys of KMEs. */
+const SHARED_FEATURES = ['sinks/tiles', 'sources/common', 'features/qkd']
 
 /** Files that define commands, their options or their output: cli/, and `commands/` elsewhere. The rest is library code. */
 const COMMAND_FILE =

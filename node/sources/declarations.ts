@@ -4,6 +4,12 @@
  */
 import type { Declaration } from '../capture/declaration.ts'
 import { LOG_EVIDENCE } from './collector/kinds/kinds.evidence.ts'
+import {
+  awsEvidence,
+  azureMonitorEvidence,
+  googleAuditEvidence,
+  otlpEvidence,
+} from './common/log-records.evidence.ts'
 import { argocdEvidence } from './webhooks/connectors/argocd.evidence.ts'
 import { azureDevopsEvidence } from './webhooks/connectors/azure-devops.evidence.ts'
 import { bitbucketEvidence } from './webhooks/connectors/bitbucket.evidence.ts'
@@ -19,12 +25,6 @@ import { jenkinsEvidence } from './webhooks/connectors/jenkins.evidence.ts'
 import { kubernetesAuditEvidence } from './webhooks/connectors/kubernetes-audit.evidence.ts'
 import { pagerdutyEvidence } from './webhooks/connectors/pagerduty.evidence.ts'
 import { sonarqubeEvidence } from './webhooks/connectors/sonarqube.evidence.ts'
-import {
-  awsEvidence,
-  azureMonitorEvidence,
-  googleAuditEvidence,
-  otlpEvidence,
-} from './webhooks/delivery/log-records.evidence.ts'
 
 export const DECLARATIONS: readonly Declaration[] = [
   argocdEvidence,

@@ -39,9 +39,9 @@ function addTo(list: string, name: string, variable: string): string {
 const codeFor = (name: string, variable: string) => `/** ${name}: say here where its documentation is. */
 import { after, type Declaration, endingOf, type OutcomeWords } from '../../../capture/declaration.ts'
 import { addressIn, at, textAt } from '../../../capture/members.ts'
+import { eventOf } from '../../common/event.ts'
+import { pick, readObject, timeOf, wordAt } from '../../common/fields.ts'
 import type { Connector } from '../delivery/connector.ts'
-import { eventOf } from '../delivery/event.ts'
-import { pick, readObject, timeOf, wordAt } from '../delivery/fields.ts'
 
 /** What the ledger keeps for ever. Leave out texts that people write, logs, parameters and e-mail addresses. */
 const FIELDS = {

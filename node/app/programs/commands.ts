@@ -40,7 +40,7 @@ export const COMMANDS: CommandTable = {
       members: {
         webhooks: async () =>
           (await import('../../sources/webhooks/commands/webhooks.ts')).addWebhooksCommand,
-        gateway: async () => (await import('../../sources/gateway/commands/gateway.ts')).addGatewayCommand,
+        gateway: async () => (await import('../../sources/webhooks/commands/gateway.ts')).addGatewayCommand,
         cloudtrail: async () =>
           (await import('../../sources/cloudtrail/commands/cloudtrail.ts')).addCloudtrailCommand,
         collector: async () =>

@@ -18,7 +18,7 @@ import {
 import { at, known, objectsAt, textAt } from '../../capture/members.ts'
 import type { Follower } from '../../kernel/followers.ts'
 import type { Kernel } from '../../kernel/kernel.ts'
-import { timeOf } from './delivery/fields.ts'
+import { timeOf } from '../common/fields.ts'
 import type { ApiAccess, Hook, Received } from './receive.ts'
 import { ApiError, ask } from './sonarqube-api.ts'
 

@@ -15,7 +15,7 @@ import { readPublicKeys, sha256Hex } from '../../../node/sources/cloudtrail/trai
 import { readName } from '../../../node/sources/cloudtrail/trail/names.ts'
 import { RecordSplitter, type SplitRecord } from '../../../node/sources/cloudtrail/trail/split.ts'
 import { verifyTrail } from '../../../node/sources/cloudtrail/verify-trail.ts'
-import { recordEvent } from '../../../node/sources/webhooks/connectors/cloudtrail-record.ts'
+import { recordEvent } from '../../../node/sources/common/cloudtrail-record.ts'
 import {
   record,
   TestKey,

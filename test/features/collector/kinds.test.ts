@@ -5,7 +5,7 @@ import { googleCloudAudit } from '../../../node/sources/collector/kinds/google-c
 import { keycloak } from '../../../node/sources/collector/kinds/keycloak.ts'
 import type { LogKind } from '../../../node/sources/collector/kinds/kind.ts'
 import { vault } from '../../../node/sources/collector/kinds/vault.ts'
-import { eventOf } from '../../../node/sources/webhooks/delivery/event.ts'
+import { eventOf } from '../../../node/sources/common/event.ts'
 import type { Json, JsonObject } from '../../../src/json.ts'
 import { readEvent } from '../../../src/ledger/event.ts'
 

@@ -10,7 +10,7 @@ import { optionalSdk } from '../../../blob/sdk.ts'
 import { at, objectsAt } from '../../../capture/members.ts'
 import { each } from '../../../platform/each.ts'
 import { attempt, type Pass } from '../../../plugin/source.ts'
-import { recordIn } from '../../webhooks/connectors/aws-eventbridge.ts'
+import { recordIn } from '../../common/cloudtrail-record.ts'
 import { callAws } from '../files/aws-call.ts'
 
 export interface News {

@@ -2,7 +2,7 @@
 import { COLLECTORS } from '../../../api/reporter.ts'
 import type { Kernel } from '../../../kernel/kernel.ts'
 import type { LedgerSource } from '../../../plugin/ledger-sources.ts'
-import { CLOUDTRAIL } from '../../webhooks/connectors/cloudtrail-record.ts'
+import { CLOUDTRAIL } from '../../common/cloudtrail-record.ts'
 import { KeyRing, readKeyFile } from '../files/key-ring.ts'
 import { openTrail } from '../files/open.ts'
 import type { TrailConfig } from './config.ts'

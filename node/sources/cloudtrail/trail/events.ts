@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto'
 import { toBase64 } from '../../../../src/bytes.ts'
 import { formatInstant, type JsonObject } from '../../../../src/json.ts'
 import { known } from '../../../capture/members.ts'
-import { CLOUDTRAIL } from '../../webhooks/connectors/cloudtrail-record.ts'
+import { CLOUDTRAIL } from '../../common/cloudtrail-record.ts'
 import { describe, type Finding } from './finding.ts'
 import type { TrailFile } from './names.ts'
 

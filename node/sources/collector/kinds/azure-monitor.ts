@@ -1,6 +1,6 @@
 /** Logs that Azure Monitor writes to storage. */
-import { azureHappening, azureSource } from '../../webhooks/connectors/azure-record.ts'
-import { AZURE_MONITOR } from '../../webhooks/delivery/log-records.evidence.ts'
+import { azureHappening, azureSource } from '../../common/azure-record.ts'
+import { AZURE_MONITOR } from '../../common/log-records.evidence.ts'
 import type { LogKind } from './kind.ts'
 
 export const azureMonitor: LogKind = {

@@ -1,6 +1,6 @@
 /** The files that a log sink of Google Cloud writes to a bucket: https://cloud.google.com/logging/docs/export/storage */
-import { googleHappening, googleSource } from '../../webhooks/connectors/google-cloud-audit.ts'
-import { GOOGLE_AUDIT } from '../../webhooks/delivery/log-records.evidence.ts'
+import { googleHappening, googleSource } from '../../common/google-record.ts'
+import { GOOGLE_AUDIT } from '../../common/log-records.evidence.ts'
 import type { LogKind } from './kind.ts'
 
 export const googleCloudAudit: LogKind = {

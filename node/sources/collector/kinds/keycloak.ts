@@ -4,7 +4,7 @@
  */
 import type { Json, JsonObject } from '../../../../src/json.ts'
 import { textAt } from '../../../capture/members.ts'
-import { pick, timeOf, wordAt } from '../../webhooks/delivery/fields.ts'
+import { pick, timeOf, wordAt } from '../../common/fields.ts'
 import type { LogKind } from './kind.ts'
 
 const KEYCLOAK = 'org.keycloak.'

@@ -1,6 +1,6 @@
 /** What the collector must know of a kind of log. */
 import type { JsonObject } from '../../../../src/json.ts'
-import type { Happening } from '../../webhooks/delivery/event.ts'
+import type { Happening } from '../../common/event.ts'
 
 export interface LogKind {
   /** How the types of its events begin. */

@@ -1,5 +1,5 @@
 /** The file to which a Kubernetes API server writes its audit events (--audit-log-path). */
-import { kubernetesHappening } from '../../webhooks/connectors/kubernetes-audit.ts'
+import { kubernetesHappening } from '../../common/kubernetes-record.ts'
 import type { LogKind } from './kind.ts'
 
 export const kubernetesAudit: LogKind = {

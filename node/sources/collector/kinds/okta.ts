@@ -1,7 +1,7 @@
 /** The System Log of Okta: https://developer.okta.com/docs/api/openapi/okta-management/management/tags/systemlog */
 import type { Json } from '../../../../src/json.ts'
 import { known, objectsAt, textAt } from '../../../capture/members.ts'
-import { pick, timeOf, wordAt } from '../../webhooks/delivery/fields.ts'
+import { pick, timeOf, wordAt } from '../../common/fields.ts'
 import type { LogKind } from './kind.ts'
 
 const OKTA = 'com.okta.'

@@ -4,7 +4,7 @@
  */
 import type { JsonObject } from '../../../../src/json.ts'
 import { at, known, textAt, textsAt } from '../../../capture/members.ts'
-import { pick, timeOf, wordAt } from '../../webhooks/delivery/fields.ts'
+import { pick, timeOf, wordAt } from '../../common/fields.ts'
 import type { LogKind } from './kind.ts'
 
 const VAULT = 'com.hashicorp.vault.'

@@ -1,9 +1,9 @@
 /** Argo CD's notifications. Their template, which docs/integrations/webhooks.md has, decides what they contain. */
 
 import { addressIn, at, textAt, textsAt } from '../../../capture/members.ts'
+import { contentOf, eventOf } from '../../common/event.ts'
+import { pick, readObject, requiredAt, timeOf, withoutScheme, wordAt } from '../../common/fields.ts'
 import type { Connector } from '../delivery/connector.ts'
-import { contentOf, eventOf } from '../delivery/event.ts'
-import { pick, readObject, requiredAt, timeOf, withoutScheme, wordAt } from '../delivery/fields.ts'
 import { argocdEvidence } from './argocd.evidence.ts'
 
 const FIELDS = {

@@ -2,23 +2,14 @@
  * Amazon EventBridge, by an API destination: https://docs.aws.amazon.com/eventbridge/latest/userguide/eb-api-destinations.html
  * Records of CloudTrail become the same events as those in its log files.
  */
-import { isObject, type JsonObject } from '../../../../src/json.ts'
+
+import { recordEvent, recordIn } from '../../common/cloudtrail-record.ts'
+import { eventOf } from '../../common/event.ts'
+import { pick, readObject, requiredAt, timeOf, wordAt } from '../../common/fields.ts'
+import { awsEvidence } from '../../common/log-records.evidence.ts'
 import type { Connector } from '../delivery/connector.ts'
-import { eventOf } from '../delivery/event.ts'
-import { pick, readObject, requiredAt, timeOf, wordAt } from '../delivery/fields.ts'
-import { awsEvidence } from '../delivery/log-records.evidence.ts'
-import { recordEvent } from './cloudtrail-record.ts'
 
 const FIELDS = { '': ['id', 'account', 'region', 'detail-type'] }
-
-/** The record of CloudTrail in an event of EventBridge. */
-export function recordIn({ detail }: JsonObject): JsonObject | undefined {
-  return isObject(detail) &&
-    typeof (detail.eventID ?? detail.eventId) === 'string' &&
-    'eventVersion' in detail
-    ? detail
-    : undefined
-}
 
 export const awsEventbridge: Connector = {
   title: 'Amazon EventBridge',

@@ -15,8 +15,8 @@ import {
 } from '../../../capture/declaration.ts'
 import { at, objectsAt, textAt } from '../../../capture/members.ts'
 import type { PushFacts, ReleaseFacts } from '../../../capture/release-facts.ts'
+import { commitAt } from '../../common/fields.ts'
 import { branchOf, msAt, namesOf } from '../delivery/facts.ts'
-import { commitAt } from '../delivery/fields.ts'
 
 /** Of builds, runs and deployments. */
 export const RESULTS: OutcomeWords = {

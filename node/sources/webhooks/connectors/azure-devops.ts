@@ -2,10 +2,10 @@
 
 import type { JsonObject } from '../../../../src/json.ts'
 import { addressIn, at, known, objectsAt, textAt } from '../../../capture/members.ts'
+import { contentOf, eventOf, type Happening, outcomeOf } from '../../common/event.ts'
+import { commitAt, pick, readObject, timeOf, withoutScheme, wordAt } from '../../common/fields.ts'
 import type { Connector } from '../delivery/connector.ts'
-import { contentOf, eventOf, type Happening, outcomeOf } from '../delivery/event.ts'
 import { furtherUpdates } from '../delivery/facts.ts'
-import { commitAt, pick, readObject, timeOf, withoutScheme, wordAt } from '../delivery/fields.ts'
 import { ofProject } from '../delivery/project.ts'
 import { azureDevopsEvidence, pushOf, RESULTS } from './azure-devops.evidence.ts'
 import { type Update, updateIn } from './azure-pull-request.ts'

@@ -4,12 +4,12 @@
  */
 import { hash } from 'node:crypto'
 import { at, textAt, textsAt } from '../../../capture/members.ts'
+import { azureHappening, azureSource } from '../../common/azure-record.ts'
+import { eventOf, loggedEvent } from '../../common/event.ts'
+import { checkContainers, pick, readObject, timeOf } from '../../common/fields.ts'
+import { AZURE_MONITOR, azureMonitorEvidence } from '../../common/log-records.evidence.ts'
 import type { Connector } from '../delivery/connector.ts'
-import { eventOf, loggedEvent } from '../delivery/event.ts'
-import { checkContainers, pick, readObject, timeOf } from '../delivery/fields.ts'
-import { AZURE_MONITOR, azureMonitorEvidence } from '../delivery/log-records.evidence.ts'
 import { readRecord } from '../delivery/records.ts'
-import { azureHappening, azureSource } from './azure-record.ts'
 import { recordsIn } from './event-hub-message.ts'
 
 /** Neither descriptions nor the context of the alert, which has results of queries. */

@@ -4,7 +4,7 @@
  */
 import type { JsonObject } from '../../../../src/json.ts'
 import { at, objectsAt, textAt } from '../../../capture/members.ts'
-import { pick } from '../delivery/fields.ts'
+import { pick } from '../../common/fields.ts'
 
 export interface Update {
   /** The id and the present vote of each reviewer. */

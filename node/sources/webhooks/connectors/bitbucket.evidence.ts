@@ -12,8 +12,8 @@ import {
 } from '../../../capture/declaration.ts'
 import { at, textAt } from '../../../capture/members.ts'
 import type { PushFacts, ReleaseFacts, RequestFacts } from '../../../capture/release-facts.ts'
+import { commitAt } from '../../common/fields.ts'
 import { branchOf, differ, msAt, namesOf } from '../delivery/facts.ts'
-import { commitAt } from '../delivery/fields.ts'
 
 /** Of build statuses, by which Bitbucket Pipelines and other CI systems report. Data Center has no webhook for them. */
 const STATES: OutcomeWords = {

@@ -2,10 +2,10 @@
 
 import { isObject, type JsonObject } from '../../../../src/json.ts'
 import { addressIn, at, textAt } from '../../../capture/members.ts'
+import { contentOf, eventOf, type Happening } from '../../common/event.ts'
+import { commitAt, pick, readObject, timeOf, withoutScheme, wordAt } from '../../common/fields.ts'
 import type { Connector } from '../delivery/connector.ts'
-import { contentOf, eventOf, type Happening } from '../delivery/event.ts'
 import { furtherUpdates } from '../delivery/facts.ts'
-import { commitAt, pick, readObject, timeOf, withoutScheme, wordAt } from '../delivery/fields.ts'
 import { ofProject } from '../delivery/project.ts'
 import { bitbucketEvidence, pushOf } from './bitbucket.evidence.ts'
 

@@ -1,9 +1,9 @@
 /** CircleCI's webhooks: https://circleci.com/docs/reference/webhooks/. There are none for the start of a run. */
 
 import { at, textAt } from '../../../capture/members.ts'
+import { contentOf, eventOf, outcomeOf } from '../../common/event.ts'
+import { pick, readObject, requiredAt, timeOf, wordAt } from '../../common/fields.ts'
 import type { Connector } from '../delivery/connector.ts'
-import { contentOf, eventOf, outcomeOf } from '../delivery/event.ts'
-import { pick, readObject, requiredAt, timeOf, wordAt } from '../delivery/fields.ts'
 import { ofProject } from '../delivery/project.ts'
 import { circleciEvidence, STATUSES } from './circleci.evidence.ts'
 

@@ -1,9 +1,9 @@
 /** Docker Hub: https://docs.docker.com/docker-hub/repos/manage/webhooks/. It proves itself by the address alone. */
 
 import { textAt } from '../../../capture/members.ts'
+import { eventOf } from '../../common/event.ts'
+import { pick, readObject, requiredAt, timeOf } from '../../common/fields.ts'
 import type { Connector } from '../delivery/connector.ts'
-import { eventOf } from '../delivery/event.ts'
-import { pick, readObject, requiredAt, timeOf } from '../delivery/fields.ts'
 import { dockerHubEvidence } from './docker-hub.evidence.ts'
 
 const FIELDS = {

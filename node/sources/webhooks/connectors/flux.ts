@@ -1,9 +1,9 @@
 /** Flux, with a provider of the type generic-hmac: https://fluxcd.io/flux/components/notification/providers/. */
 import { isObject } from '../../../../src/json.ts'
 import { textAt } from '../../../capture/members.ts'
+import { contentOf, eventOf } from '../../common/event.ts'
+import { pick, readObject, timeOf, withoutScheme, wordAt } from '../../common/fields.ts'
 import type { Connector } from '../delivery/connector.ts'
-import { contentOf, eventOf } from '../delivery/event.ts'
-import { pick, readObject, timeOf, withoutScheme, wordAt } from '../delivery/fields.ts'
 import { fluxEvidence } from './flux.evidence.ts'
 
 const FIELDS = {

@@ -1,9 +1,9 @@
 /** Fortify Software Security Center. One delivery may have several events. */
 
 import { addressIn, at, textAt } from '../../../capture/members.ts'
+import { eventOf } from '../../common/event.ts'
+import { pick, readObject, timeOf, withoutScheme, wordAt } from '../../common/fields.ts'
 import type { Connector } from '../delivery/connector.ts'
-import { eventOf } from '../delivery/event.ts'
-import { pick, readObject, timeOf, withoutScheme, wordAt } from '../delivery/fields.ts'
 import { mapItems } from '../delivery/records.ts'
 import { fortifyEvidence } from './fortify.evidence.ts'
 

@@ -1,9 +1,9 @@
 /** Gitea and Forgejo: https://docs.gitea.com/usage/repository/webhooks. */
 
 import { addressIn, at, textAt } from '../../../capture/members.ts'
+import { eventOf } from '../../common/event.ts'
+import { commitAt, pick, pushedCommits, readObject, timeOf, withoutScheme } from '../../common/fields.ts'
 import type { Connector } from '../delivery/connector.ts'
-import { eventOf } from '../delivery/event.ts'
-import { commitAt, pick, pushedCommits, readObject, timeOf, withoutScheme } from '../delivery/fields.ts'
 import { ofProject } from '../delivery/project.ts'
 import { giteaEvidence } from './gitea.evidence.ts'
 

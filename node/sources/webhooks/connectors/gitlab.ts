@@ -2,9 +2,9 @@
 
 import type { JsonObject } from '../../../../src/json.ts'
 import { addressIn, at, textAt } from '../../../capture/members.ts'
+import { contentOf, eventOf, type Happening, outcomeOf } from '../../common/event.ts'
+import { commitAt, pick, pushedCommits, readObject, timeOf, wordAt } from '../../common/fields.ts'
 import type { Connector } from '../delivery/connector.ts'
-import { contentOf, eventOf, type Happening, outcomeOf } from '../delivery/event.ts'
-import { commitAt, pick, pushedCommits, readObject, timeOf, wordAt } from '../delivery/fields.ts'
 import { ofProject } from '../delivery/project.ts'
 import { gitlabEvidence, STATUSES } from './gitlab.evidence.ts'
 

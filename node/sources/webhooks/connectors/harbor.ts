@@ -3,9 +3,9 @@
 import { isObject, type JsonObject } from '../../../../src/json.ts'
 import { countsByWords } from '../../../capture/evidence/read-scan.ts'
 import { at, known, objectsAt, textAt } from '../../../capture/members.ts'
+import { eventOf } from '../../common/event.ts'
+import { pick, readObject, timeOf, wordAt } from '../../common/fields.ts'
 import type { Connector } from '../delivery/connector.ts'
-import { eventOf } from '../delivery/event.ts'
-import { pick, readObject, timeOf, wordAt } from '../delivery/fields.ts'
 import { mapItems } from '../delivery/records.ts'
 import { harborEvidence } from './harbor.evidence.ts'
 

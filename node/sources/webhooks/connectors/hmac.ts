@@ -4,9 +4,9 @@
  */
 import type { JsonObject } from '../../../../src/json.ts'
 import { textAt } from '../../../capture/members.ts'
+import { eventOf } from '../../common/event.ts'
+import { pickPaths, readObject, timeOf, wordAt } from '../../common/fields.ts'
 import type { Connector, Delivery } from '../delivery/connector.ts'
-import { eventOf } from '../delivery/event.ts'
-import { pickPaths, readObject, timeOf, wordAt } from '../delivery/fields.ts'
 
 export const hmac: Connector = {
   title: 'Any sender with an HMAC',

@@ -2,9 +2,9 @@
 
 import type { JsonObject } from '../../../../src/json.ts'
 import { addressIn, at, textAt } from '../../../capture/members.ts'
+import { contentOf, eventOf, type Happening, outcomeOf } from '../../common/event.ts'
+import { pick, readObject, timeOf, withoutScheme, wordAt } from '../../common/fields.ts'
 import type { Connector } from '../delivery/connector.ts'
-import { contentOf, eventOf, type Happening, outcomeOf } from '../delivery/event.ts'
-import { pick, readObject, timeOf, withoutScheme, wordAt } from '../delivery/fields.ts'
 import { ofProject } from '../delivery/project.ts'
 import { jenkinsEvidence, RESULTS } from './jenkins.evidence.ts'
 

@@ -1,9 +1,9 @@
 /** PagerDuty's webhooks, version 3: https://developer.pagerduty.com/docs/webhooks-overview. */
 
 import { addressIn, at, textAt } from '../../../capture/members.ts'
+import { eventOf } from '../../common/event.ts'
+import { pick, readObject, timeOf, withoutScheme, wordAt } from '../../common/fields.ts'
 import type { Connector } from '../delivery/connector.ts'
-import { eventOf } from '../delivery/event.ts'
-import { pick, readObject, timeOf, withoutScheme, wordAt } from '../delivery/fields.ts'
 import { pagerdutyEvidence } from './pagerduty.evidence.ts'
 
 const FIELDS = {

@@ -1,9 +1,9 @@
 /** Quality gates of SonarQube: https://docs.sonarsource.com/sonarqube-server/project-administration/webhooks/. */
 import { isObject } from '../../../../src/json.ts'
 import { addressIn, at, textAt } from '../../../capture/members.ts'
+import { contentOf, eventOf } from '../../common/event.ts'
+import { pick, readObject, requiredAt, timeOf } from '../../common/fields.ts'
 import type { Connector } from '../delivery/connector.ts'
-import { contentOf, eventOf } from '../delivery/event.ts'
-import { pick, readObject, requiredAt, timeOf } from '../delivery/fields.ts'
 import { sonarqubeEvidence } from './sonarqube.evidence.ts'
 
 const FIELDS = {

@@ -3,7 +3,7 @@ import type { Json } from '../../../../src/json.ts'
 import { after } from '../../../capture/declaration.ts'
 import { at, objectsAt, textAt } from '../../../capture/members.ts'
 import type { PushFacts } from '../../../capture/release-facts.ts'
-import { commitAt, timeOf } from './fields.ts'
+import { commitAt, timeOf } from '../../common/fields.ts'
 
 /** The first of these fields that is a time, in ms since 1970. Go writes the year 1 for a time that is not set. */
 export function msAt(data: Json | undefined, ...paths: readonly string[]): number | undefined {

@@ -1,11 +1,11 @@
 /** Logs by OTLP/HTTP, in JSON or protobuf: https://opentelemetry.io/docs/specs/otlp/#otlphttp. */
 import { FormatError } from '../../../../src/errors.ts'
 import { ENTRY_BYTES_MAX } from '../../../../src/limits.ts'
+import { eventOf } from '../../common/event.ts'
+import { readObject } from '../../common/fields.ts'
+import { otlpEvidence } from '../../common/log-records.evidence.ts'
 import type { Connector, Delivery, Protocol } from '../delivery/connector.ts'
 import { BODY_BYTES_MAX } from '../delivery/encoding.ts'
-import { eventOf } from '../delivery/event.ts'
-import { readObject } from '../delivery/fields.ts'
-import { otlpEvidence } from '../delivery/log-records.evidence.ts'
 import { BadRecord, bytesOf, checkRecordCount, type Mapped } from '../delivery/records.ts'
 import { attributesOf, checkNames, listOf, logHappening, messageOf, scopeOf } from './log-record.ts'
 import {

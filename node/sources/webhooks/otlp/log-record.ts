@@ -2,9 +2,9 @@
 import { FormatError } from '../../../../src/errors.ts'
 import { isObject, type Json, type JsonObject } from '../../../../src/json.ts'
 import { known, textAt } from '../../../capture/members.ts'
-import type { Happening } from '../delivery/event.ts'
-import { wordAt } from '../delivery/fields.ts'
-import { OTLP_LOG } from '../delivery/log-records.evidence.ts'
+import type { Happening } from '../../common/event.ts'
+import { wordAt } from '../../common/fields.ts'
+import { OTLP_LOG } from '../../common/log-records.evidence.ts'
 import type { Message } from './protobuf.ts'
 
 const DEPTH_MAX = 32

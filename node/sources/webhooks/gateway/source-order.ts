@@ -2,7 +2,7 @@
  * Keeps the events of a source in the order in which they came. Events of one type may be under way at the same time,
  * because the gateway keeps their order when it signs them. An event of another type waits until they are on disk.
  */
-import type { JsonObject } from '../../../src/json.ts'
+import type { JsonObject } from '../../../../src/json.ts'
 
 interface Run {
   readonly type: string | undefined

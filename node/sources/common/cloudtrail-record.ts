@@ -3,10 +3,10 @@
  * https://docs.aws.amazon.com/awscloudtrail/latest/userguide/cloudtrail-event-reference-record-contents.html
  */
 import { hash } from 'node:crypto'
-import { canonicalJson, type JsonObject } from '../../../../src/json.ts'
-import { at, known, objectsAt, textAt } from '../../../capture/members.ts'
-import { eventOf } from '../delivery/event.ts'
-import { pick, timeOf, wordAt } from '../delivery/fields.ts'
+import { canonicalJson, isObject, type JsonObject } from '../../../src/json.ts'
+import { at, known, objectsAt, textAt } from '../../capture/members.ts'
+import { eventOf } from './event.ts'
+import { pick, timeOf, wordAt } from './fields.ts'
 
 /** How the types of these events begin. */
 export const CLOUDTRAIL = 'com.amazonaws.cloudtrail.'
@@ -71,4 +71,13 @@ export function recordEvent(record: JsonObject): JsonObject {
       },
     },
   )
+}
+
+/** The record of CloudTrail in an event of EventBridge. */
+export function recordIn({ detail }: JsonObject): JsonObject | undefined {
+  return isObject(detail) &&
+    typeof (detail.eventID ?? detail.eventId) === 'string' &&
+    'eventVersion' in detail
+    ? detail
+    : undefined
 }

@@ -1,9 +1,9 @@
 /** What a webhook gateway records if the ledger has another event with the source and id of one in its spool. */
-import type { JsonObject } from '../../../src/json.ts'
-import { asGiven } from '../../../src/ledger/filled-in.ts'
-import { substituteFor } from '../webhooks/keep-all.ts'
-import type { Hook, Received } from '../webhooks/receive.ts'
-import { digestIn } from '../webhooks/repeated.ts'
+import type { JsonObject } from '../../../../src/json.ts'
+import { asGiven } from '../../../../src/ledger/filled-in.ts'
+import { substituteFor } from '../keep-all.ts'
+import type { Hook, Received } from '../receive.ts'
+import { digestIn } from '../repeated.ts'
 
 /** The webhooks and streams of the gateway, by the `authid` of their events. */
 export type Senders = ReadonlyMap<string, Pick<Hook, 'connector' | 'source'>>

@@ -2,11 +2,11 @@
  * Makes the event of a record of Azure Monitor, from storage and from Event Hubs: the activity log, the logs of Entra ID and those
  * of resources. https://learn.microsoft.com/azure/azure-monitor/platform/resource-logs-schema
  */
-import { isObject, type Json, type JsonObject } from '../../../../src/json.ts'
-import { at, known, objectsAt, textAt } from '../../../capture/members.ts'
-import type { Happening } from '../delivery/event.ts'
-import { pick, timeOf, wordAt } from '../delivery/fields.ts'
-import { AZURE_MONITOR } from '../delivery/log-records.evidence.ts'
+import { isObject, type Json, type JsonObject } from '../../../src/json.ts'
+import { at, known, objectsAt, textAt } from '../../capture/members.ts'
+import type { Happening } from './event.ts'
+import { pick, timeOf, wordAt } from './fields.ts'
+import { AZURE_MONITOR } from './log-records.evidence.ts'
 
 const RESOURCES = 'https://management.azure.com'
 

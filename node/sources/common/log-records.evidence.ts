@@ -1,5 +1,5 @@
 /** The records of cloud logs and of OpenTelemetry are evidence of nothing, whatever their types sound like. */
-import { noEvidence } from '../../../capture/declaration.ts'
+import { noEvidence } from '../../capture/declaration.ts'
 
 export const AZURE_MONITOR = 'com.azure.monitor.'
 export const GOOGLE_AUDIT = 'com.google.cloud.audit.'

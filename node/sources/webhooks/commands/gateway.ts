@@ -73,7 +73,7 @@ export function addGatewayCommand(program: Command): void {
 async function start(options: GatewayOptions): Promise<void> {
   goOnWithoutOutput()
   const stopped = stopRequest()
-  const { startGateway } = await import('../start.ts')
+  const { startGateway } = await import('../gateway/start.ts')
   const { dir, key, rpc, otherRpc = [], ledger, host, port, logLevel, trustProxy = [], json } = options
   const gateway = await startGateway({
     dir,

@@ -2,10 +2,10 @@
  * Takes the permitted fields out of a sender's JSON. Connectors name what they take, so logs, variables, messages and
  * what a sender adds later stay outside of the ledger, which forgets nothing.
  */
-import { FormatError } from '../../../../src/errors.ts'
-import { isObject, type Json, type JsonObject } from '../../../../src/json.ts'
-import { isTimestamp } from '../../../../src/ledger/timestamp.ts'
-import { at, harmless, objectsAt, textAt } from '../../../capture/members.ts'
+import { FormatError } from '../../../src/errors.ts'
+import { isObject, type Json, type JsonObject } from '../../../src/json.ts'
+import { isTimestamp } from '../../../src/ledger/timestamp.ts'
+import { at, harmless, objectsAt, textAt } from '../../capture/members.ts'
 
 /** Parsed, `{}` takes twenty times its bytes. Real bodies have far fewer. */
 const CONTAINERS_MAX = 1_000_000

@@ -1,11 +1,10 @@
-/** Makes the CloudEvent of a delivery, with a CDEvent inside where one fits (https://cdevents.dev). */
-import { type JsonObject, UNPRINTABLE } from '../../../../src/json.ts'
-import { isUriReference } from '../../../../src/ledger/uri.ts'
-import { ATTRIBUTE_BYTES_MAX } from '../../../../src/limits.ts'
-import { withCdEvent } from '../../../capture/cdevents.ts'
-import { endingOf, type Outcome, type OutcomeWords } from '../../../capture/declaration.ts'
-import { readTraceparent } from '../../../platform/traceparent.ts'
-import type { Delivery } from './connector.ts'
+/** Makes the CloudEvent of a source's record, with a CDEvent inside where one fits (https://cdevents.dev). */
+import { type JsonObject, UNPRINTABLE } from '../../../src/json.ts'
+import { isUriReference } from '../../../src/ledger/uri.ts'
+import { ATTRIBUTE_BYTES_MAX } from '../../../src/limits.ts'
+import { withCdEvent } from '../../capture/cdevents.ts'
+import { endingOf, type Outcome, type OutcomeWords } from '../../capture/declaration.ts'
+import { readTraceparent } from '../../platform/traceparent.ts'
 
 export interface Happening {
   /** Who speaks: the address of a repository, project or server. */
@@ -48,8 +47,11 @@ const CDEVENTS = {
 
 export type CdeventKind = keyof typeof CDEVENTS
 
-/** @param part tells the events of one delivery apart */
-export function eventOf({ digest }: Pick<Delivery, 'digest'>, happening: Happening, part = 0): JsonObject {
+/**
+ * @param digest of the delivery that it came in
+ * @param part tells the events of one delivery apart
+ */
+export function eventOf({ digest }: { readonly digest: string }, happening: Happening, part = 0): JsonObject {
   const { time, cdevent, traceparent, data, key } = happening
   const source = uriOf(happening.source)
   const subject = fitting(happening.subject)
