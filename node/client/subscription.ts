@@ -1,10 +1,12 @@
 /** A subscription at one node, as an async iterable whose reader sets the pace. */
+
 import { isObject } from '../../src/json.ts'
 import { notificationCheck } from '../api/answers.ts'
 import type { EntryFilter } from '../api/entry-filter.ts'
 import type { LedgerEvent } from '../api/results.ts'
 import type { Topic } from '../api/topics.ts'
 import { OperationError } from '../platform/operation-error.ts'
+import { Wakeup } from '../platform/wakeup.ts'
 import { notifyMixed } from './mixed-notice.ts'
 import { clientOf, type Target } from './rpc.ts'
 
@@ -50,7 +52,7 @@ async function* untilOverflow(
   let unread: LedgerEvent[] = []
   let endedBy: string | undefined
   let isFull = false
-  let wake = () => {}
+  const arrivals = new Wakeup()
   const socket = await clientOf(target, rpc).subscribe({
     // Certificates keep the cursor recent if no entry matches for long.
     topics: [...new Set([...topics, 'checkpoints' as const])],
@@ -59,11 +61,11 @@ async function* untilOverflow(
     onEvent(event) {
       if (!isFull) isFull = unread.push(event) >= UNREAD_MAX
       if (isFull) socket.close()
-      wake()
+      arrivals.notify()
     },
     onEnd(reason) {
       endedBy ??= reason
-      wake()
+      arrivals.notify()
     },
     onMixed: (index) => notifyMixed(target, [index]),
     onStatus({ ready }) {
@@ -93,7 +95,7 @@ async function* untilOverflow(
       if (arrived.length > 0) yield { events, next }
       else if (isFull) return next
       else if (endedBy !== undefined) throw connectionLost(rpc, endedBy, next)
-      else await new Promise<void>((resolve) => (wake = resolve))
+      else await arrivals.wait()
     }
   } finally {
     socket.close()

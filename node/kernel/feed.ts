@@ -6,12 +6,14 @@
  * A certificate is no leaf. The feed yields the newest one once the follower has all that it covers. After a restart it
  * may yield it again.
  */
+
 import { errorCode } from '../../src/errors.ts'
 import type { Entry } from '../../src/ledger/entry.ts'
 import { matches } from '../../src/ledger/pattern.ts'
 import { type EntryFilter, hasMatch } from '../api/entry-filter.ts'
 import type { BlockView, CheckpointView, EntryView } from '../api/results.ts'
 import { BoundedMap } from '../platform/bounded-map.ts'
+import { Wakeup } from '../platform/wakeup.ts'
 import { FEED_KINDS, type FeedItem, type FeedKind, type FollowOptions, type Skipped } from './service.ts'
 
 /** The position of a block in the tree: its entries start at `firstIndex`, its seal is leaf `size - 1`. */
@@ -48,7 +50,7 @@ const TYPES_MAX = 64
 
 export class Feed {
   readonly #source: FeedSource
-  readonly #waiting = new Set<() => void>()
+  readonly #moves = new Wakeup()
   /** By height. Every node has followers that wait for rare types, and they need not read the entries of other blocks. */
   readonly #types = new BoundedMap<number, readonly string[]>(TYPED_BLOCKS_MAX)
 
@@ -65,7 +67,7 @@ export class Feed {
 
   /** Wakes the followers: the log has grown, or a new certificate covers more of it. */
   moved(): void {
-    for (const wake of [...this.#waiting]) wake()
+    this.#moves.notify()
   }
 
   /** Follows the log from the time of this call. The iteration rejects if the store cannot be read. */
@@ -108,7 +110,7 @@ export class Feed {
       } else if (kinds.includes('checkpoint') && source.finalSize > certified && source.finalSize <= next) {
         certified = source.finalSize
         yield { kind: 'checkpoint', checkpoint: await source.checkpoint(), next }
-      } else await this.#waitForChange(signal)
+      } else await this.#moves.wait({ signal })
     }
   }
 
@@ -145,18 +147,6 @@ export class Feed {
       if (entry) yield { kind: 'entry', entry, next: index + 1 }
     }
     if (kinds.includes('block')) yield { kind: 'block', block: await source.block(height), next: size }
-  }
-
-  #waitForChange(signal: AbortSignal): Promise<void> {
-    return new Promise((resolve) => {
-      const wake = () => {
-        this.#waiting.delete(wake)
-        signal.removeEventListener('abort', wake)
-        resolve()
-      }
-      this.#waiting.add(wake)
-      signal.addEventListener('abort', wake, { once: true })
-    })
   }
 }
 

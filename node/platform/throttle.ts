@@ -1,6 +1,8 @@
 /** Limits background work to a share of the time, and ends it when the node stops. */
+import { pauseAfter } from './background-budget.ts'
 import type { Clock } from './clock.ts'
 import type { Paced } from './paced.ts'
+import { Wakeup } from './wakeup.ts'
 
 /** Work between two pauses. A request may wait this long for the event loop. */
 const BURST_MS = 5
@@ -16,19 +18,21 @@ export class Throttle {
   readonly #clock: Pick<Clock, 'after' | 'elapsed'>
   readonly #share: number
   readonly #signal: AbortSignal
-  #endWait = () => {}
-  #isResting = false
-  #isWoken = false
+  readonly #pauses: Wakeup
+  readonly #rests: Wakeup
+  /** The version of `#rests` when the last rest ended. */
+  #rested = 0
   #isLifted = false
   #workedMs = 0
   #burstMs = 0
 
-  /** @param share of the time that the work may take, above 0 and below 1 */
+  /** @param share of the time that the work may take, from `SHARES` */
   constructor(clock: Pick<Clock, 'after' | 'elapsed'>, share: number, signal: AbortSignal) {
     this.#clock = clock
     this.#share = share
     this.#signal = signal
-    signal.addEventListener('abort', () => this.#endWait())
+    this.#pauses = new Wakeup(clock)
+    this.#rests = new Wakeup(clock)
   }
 
   /** The estimated time of all work so far. */
@@ -45,9 +49,9 @@ export class Throttle {
     this.#burstMs += costMs
     const value = await result
     if (this.#burstMs >= BURST_MS && !this.#isLifted) {
-      const pauseMs = Math.min(PAUSE_MS_MAX, this.#burstMs * (1 / this.#share - 1))
+      const pauseMs = Math.min(PAUSE_MS_MAX, pauseAfter(this.#burstMs, this.#share))
       this.#burstMs = 0
-      await this.#wait(pauseMs)
+      await this.#pauses.wait({ ms: pauseMs, signal: this.#signal })
     }
     this.#signal.throwIfAborted()
     return value
@@ -55,33 +59,20 @@ export class Throttle {
 
   /** Waits for `ms`, unless `wake` is called, or was called since the last rest. Rejects once the signal is aborted. */
   async rest(ms: number): Promise<void> {
-    this.#isResting = true
-    await this.#wait(this.#isWoken ? 0 : ms)
-    this.#isResting = false
-    this.#isWoken = false
+    // Even a rest that was ended in advance lets other work in.
+    await this.#rests.wait({ ms: this.#rests.version === this.#rested ? ms : 0, signal: this.#signal })
+    this.#rested = this.#rests.version
     this.#signal.throwIfAborted()
   }
 
   /** Ends a rest. It does not shorten the pauses of `paced`. */
   wake(): void {
-    this.#isWoken = true
-    if (this.#isResting) this.#endWait()
+    this.#rests.notify()
   }
 
   /** Ends the present pause of `paced`, and omits all later ones, because somebody now waits for the work. */
   lift(): void {
     this.#isLifted = true
-    if (!this.#isResting) this.#endWait()
-  }
-
-  #wait(ms: number): Promise<void> {
-    return new Promise((resolve) => {
-      if (this.#signal.aborted) return resolve()
-      const cancel = this.#clock.after(ms, resolve)
-      this.#endWait = () => {
-        cancel()
-        resolve()
-      }
-    })
+    this.#pauses.notify()
   }
 }

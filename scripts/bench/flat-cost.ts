@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { openLayout } from '../../node/devnet/layout.ts'
 import { FILES } from '../../node/folder/layout.ts'
-import { SCRUB_SHARE } from '../../node/ledger/scrub/scrubber.ts'
+import { SHARES } from '../../node/platform/background-budget.ts'
 import { systemClock } from '../../node/platform/clock.ts'
 import { Throttle } from '../../node/platform/throttle.ts'
 import { LedgerStore } from '../../node/store/ledger-store.ts'
@@ -210,7 +210,7 @@ async function scrubRate({ scrubbing, chain }: LedgerStore): Promise<number> {
     const { size, firstIndex } = (await chain.facts(height))!
     entries += size - firstIndex - 1
   }
-  return round((entries * BATCH32.events * SCRUB_SHARE * 86_400_000) / throttle.workedMs)
+  return round((entries * BATCH32.events * SHARES.scrub * 86_400_000) / throttle.workedMs)
 }
 
 export async function bytesIn(dir: string, counts: (path: string) => boolean = () => true): Promise<number> {

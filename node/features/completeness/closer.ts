@@ -3,10 +3,10 @@ import { formatInstant, instant, object } from '../../../src/json.ts'
 import { EPOCH_REQUEST_TYPE } from '../../../src/ledger/epoch.ts'
 import type { EpochRecord } from '../../../src/ledger/epoch-record.ts'
 import { ServiceError } from '../../kernel/service.ts'
+import type { Wakeup } from '../../platform/wakeup.ts'
 import { extraMs } from './allowance.ts'
 import type { Builder } from './builder.ts'
 import type { Ports } from './ports.ts'
-import type { Wakeup } from './wakeup.ts'
 
 const LOOK_MS = 1_000
 /** A request that has left the outbox and is not seen within this time counts as lost. */
@@ -85,7 +85,7 @@ export class Closer {
       if (leftMs <= 0 || this.#wakeup.isClosed) {
         return { active: true, closed: false, ...reach, ...(waitMs !== undefined && { waitMs }) }
       }
-      await this.#wakeup.wait(version, Math.min(leftMs, waitMs ?? LOOK_MS))
+      await this.#wakeup.wait({ since: version, ms: Math.min(leftMs, waitMs ?? LOOK_MS) })
     }
   }
 

@@ -4,6 +4,7 @@ import { errorMessage } from '../../../src/errors.ts'
 import { Backoff, pause } from '../../platform/backoff.ts'
 import { boundedLog } from '../../platform/bounded-log.ts'
 import { nextTurn } from '../../platform/clock.ts'
+import { Wakeup } from '../../platform/wakeup.ts'
 import { Builder } from './builder.ts'
 import { Closer } from './closer.ts'
 import { Gatherer } from './gatherer.ts'
@@ -13,7 +14,6 @@ import { Prover } from './prover.ts'
 import { decodeQuestion } from './questions.ts'
 import { RowStore } from './row-store.ts'
 import { Upkeep } from './upkeep.ts'
-import { Wakeup } from './wakeup.ts'
 
 const LOOK_MS = 1_000
 const UPKEEP_MS = 10_000
@@ -87,7 +87,7 @@ export class Completeness {
       const { version } = wakeup
       try {
         if (epochs.leaves.isActive && (await step())) await nextTurn(clock)
-        else await wakeup.wait(version, LOOK_MS)
+        else await wakeup.wait({ since: version, ms: LOOK_MS })
         backoff.reset()
       } catch (error) {
         if (signal.aborted) return

@@ -5,10 +5,10 @@
 import { errorMessage } from '../../../src/errors.ts'
 import { type EpochRecord, epochRecordHash } from '../../../src/ledger/epoch-record.ts'
 import { ServiceError } from '../../kernel/service.ts'
+import type { Wakeup } from '../../platform/wakeup.ts'
 import type { Builder } from './builder.ts'
 import { NAME, type Ports } from './ports.ts'
 import { encodeQuestion } from './questions.ts'
-import type { Wakeup } from './wakeup.ts'
 
 /** Other validators leave the work to the leader for this long. */
 const LEADER_MS = 3_000
@@ -53,7 +53,7 @@ export class Gatherer {
       const record = await this.#signable()
       if (record?.number === number) return this.#sign(record)
       if (await epochs.leaves.recorded(number)) break
-      await this.#wakeup.wait(version, endMs - clock.elapsed())
+      await this.#wakeup.wait({ since: version, ms: endMs - clock.elapsed() })
     }
     return undefined
   }

@@ -1,15 +1,13 @@
 /** Keeps the index up to date in the background. It takes little of the node's time unless somebody is reading counts. */
+
 import { errorMessage } from '../../../src/errors.ts'
+import { pauseAfter, SHARES } from '../../platform/background-budget.ts'
 import { Backoff } from '../../platform/backoff.ts'
 import { type Clock, nextTurn } from '../../platform/clock.ts'
 import type { Logger } from '../../platform/logger.ts'
+import { Wakeup } from '../../platform/wakeup.ts'
 import type { EventIndex } from './event-index.ts'
 
-/**
- * Of the time of one core: while a call waits for the index or has lately; the same if only pages ask a saturated node, which
- * say how far the index has come; if nobody asks; and if nobody asks a saturated node.
- */
-const SHARE = { inUse: 1 / 2, watched: 1 / 16, unused: 1 / 32, deferred: 1 / 256 }
 const IN_USE_MS = 10_000
 /** Shorter pauses are saved up. */
 const PAUSE_MS_MIN = 20
@@ -34,18 +32,20 @@ export class Indexer {
   #askedMs = Number.NEGATIVE_INFINITY
   #askedByProgramMs = Number.NEGATIVE_INFINITY
   #prunedMs = Number.NEGATIVE_INFINITY
-  #wake: (() => void) | undefined
-  /** Is told after each step. */
-  readonly #waiting = new Set<() => void>()
+  readonly #calls: Wakeup
+  readonly #steps: Wakeup
+  /** The calls that wait for the index. */
+  #waiting = 0
   #running: Promise<void> | undefined
 
   constructor(index: EventIndex, ports: IndexerPorts) {
     this.#index = index
     this.#ports = ports
+    this.#calls = new Wakeup(ports.clock)
+    this.#steps = new Wakeup(ports.clock)
   }
 
   start(signal: AbortSignal): void {
-    signal.addEventListener('abort', () => this.#wake?.(), { once: true })
     this.#running = this.#run(signal)
   }
 
@@ -61,17 +61,12 @@ export class Indexer {
     if (!isPage) this.#askedByProgramMs = this.#askedMs
     // Waking the indexer would cut short the pause that keeps it within its share.
     if (this.#index.indexed >= size || (isPage && this.#ports.isSaturated())) return
-    await new Promise<void>((resolve) => {
-      const end = () => {
-        cancel()
-        this.#waiting.delete(check)
-        resolve()
-      }
-      const check = () => this.#index.indexed >= size && end()
-      const cancel = clock.after(WAIT_MS, end)
-      this.#waiting.add(check)
-      this.#wake?.()
-    })
+    const endMs = clock.elapsed() + WAIT_MS
+    this.#waiting++
+    this.#calls.notify()
+    while (this.#index.indexed < size && clock.elapsed() < endMs)
+      await this.#steps.wait({ ms: endMs - clock.elapsed() })
+    this.#waiting--
   }
 
   async pruned(height: number, entries: number): Promise<void> {
@@ -88,39 +83,30 @@ export class Indexer {
       let pauseMs = POLL_MS
       try {
         const hasWorked = await this.#index.step(startedMs - this.#prunedMs > PRUNING_MS)
-        owedMs += (clock.elapsed() - startedMs) * (1 / this.#share() - 1)
+        owedMs += pauseAfter(clock.elapsed() - startedMs, this.#share())
         // A call may have come in after the step had found nothing to do.
-        if (hasWorked || this.#waiting.size > 0) pauseMs = Math.min(owedMs, POLL_MS)
+        if (hasWorked || this.#waiting > 0) pauseMs = Math.min(owedMs, POLL_MS)
         backoff.reset()
       } catch (error) {
         if (signal.aborted) return
         pauseMs = backoff.next()
         logger.error({ error: errorMessage(error), retryMs: pauseMs }, 'the index of event counts failed')
       }
-      for (const check of [...this.#waiting]) check()
+      this.#steps.notify()
       if (startedMs - this.#askedMs > CACHE_MS) dropCache()
       if (pauseMs < PAUSE_MS_MIN || signal.aborted) await nextTurn(clock)
       else {
         owedMs = 0
-        await this.#sleep(pauseMs)
+        await this.#calls.wait({ ms: pauseMs, signal })
       }
     }
   }
 
   #share(): number {
     const { clock, isSaturated } = this.#ports
+    const { inUse, watched, unused, deferred } = SHARES.counts
     const isRecent = (ms: number) => clock.elapsed() - ms < IN_USE_MS
-    if (!isRecent(this.#askedMs)) return isSaturated() ? SHARE.deferred : SHARE.unused
-    return isSaturated() && !isRecent(this.#askedByProgramMs) ? SHARE.watched : SHARE.inUse
-  }
-
-  #sleep(ms: number): Promise<void> {
-    return new Promise((resolve) => {
-      const cancel = this.#ports.clock.after(Math.ceil(ms), resolve)
-      this.#wake = () => {
-        cancel()
-        resolve()
-      }
-    })
+    if (!isRecent(this.#askedMs)) return isSaturated() ? deferred : unused
+    return isSaturated() && !isRecent(this.#askedByProgramMs) ? watched : inUse
   }
 }

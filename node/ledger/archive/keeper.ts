@@ -2,9 +2,11 @@
  * Keeps the archive of a running node in the background: uploads, frees, checks, restores and deletes, one task at a time.
  * No failure of the bucket reaches the rest of the node. It is logged, shown in the status, and retried.
  */
+
 import { errorCode, errorMessage } from '../../../src/errors.ts'
 import type { ArchiveStatus } from '../../api/results.ts'
 import { isUnavailable } from '../../blob/blob-store.ts'
+import { SHARES } from '../../platform/background-budget.ts'
 import { Backoff } from '../../platform/backoff.ts'
 import { boundedLog } from '../../platform/bounded-log.ts'
 import type { Meters } from '../../platform/metrics.ts'
@@ -17,8 +19,6 @@ import type { BlockRepairPorts } from '../scrub/block-repairs.ts'
 import { LostSegments } from './lost-segments.ts'
 import { archiveMeters } from './meters.ts'
 
-/** The share of the time that hashing may take. Archiving must keep up with ordering. */
-const SHARE = 0.5
 /** A part of it is the bucket's own text. */
 const PROBLEM_LENGTH_MAX = 1_000
 const IDLE_MS = 1_000
@@ -63,7 +63,7 @@ export class ArchiveKeeper {
     const { store, archive, clock } = ports
     const { signal } = this.#stop
     this.#ports = ports
-    this.#throttle = new Throttle(clock, SHARE, signal)
+    this.#throttle = new Throttle(clock, SHARES.archive, signal)
     const { paced } = this.#throttle
     const archiver = new Archiver(store, { ...ports, paced })
     const upkeep = new Upkeep(archive, store.chain, paced)

@@ -1,14 +1,14 @@
 /** Fetches corrupt and missing blocks from other nodes, while this one serves. */
+
 import { errorMessage } from '../../../src/errors.ts'
 import { decodeSyncAnswer } from '../../../src/light/sync.ts'
+import { SHARES } from '../../platform/background-budget.ts'
 import type { Clock } from '../../platform/clock.ts'
 import type { Logger } from '../../platform/logger.ts'
 import { Throttle } from '../../platform/throttle.ts'
 import type { LedgerStore } from '../../store/ledger-store.ts'
 import type { BlockSource } from '../sync/source.ts'
 
-/** Clients get errors until a block is back, so a repair may take a larger share of the time than a scrub. */
-const SHARE = 0.5
 /** The wait before blocks that no source has provided are requested again: it doubles from the first to the second. */
 const RETRY_MS = { first: 1_000, max: 60_000 }
 /** After this many responses without the requested block, a round turns to the next source. */
@@ -36,7 +36,7 @@ export class BlockRepairs {
 
   constructor(ports: BlockRepairPorts, signal: AbortSignal) {
     this.#ports = ports
-    this.#throttle = new Throttle(ports.clock, SHARE, signal)
+    this.#throttle = new Throttle(ports.clock, SHARES.repair, signal)
   }
 
   get size(): number {

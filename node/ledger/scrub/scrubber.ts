@@ -2,9 +2,11 @@
  * Verifies the store of a running node in the background, pass after pass, and has corrupt blocks repaired. Corruption that
  * cannot be repaired while the node serves stops it.
  */
+
 import { errorCode, errorMessage, QatError } from '../../../src/errors.ts'
 import { formatInstant } from '../../../src/json.ts'
 import type { ClusterStatus } from '../../api/results.ts'
+import { SHARES } from '../../platform/background-budget.ts'
 import { boundedLog } from '../../platform/bounded-log.ts'
 import type { Clock } from '../../platform/clock.ts'
 import type { Logger } from '../../platform/logger.ts'
@@ -16,8 +18,6 @@ import { type BlockRepairPorts, BlockRepairs } from './block-repairs.ts'
 import { type FeatureStores, scrubFeatureStores } from './feature-stores.ts'
 import { scrubMeters } from './meters.ts'
 
-/** The share of the time that a pass may take while it runs. */
-export const SCRUB_SHARE = 0.025
 /** Passes begin this many times their own work apart, so a small store is checked often at almost no cost. */
 const PERIOD_FACTOR = 1_000
 const REST_MS_MIN = 60_000
@@ -59,7 +59,7 @@ export class Scrubber {
     const logger = boundedLog(ports.logger, ports.clock.elapsed)
     const { signal } = this.#stop
     this.#ports = { ...ports, logger }
-    this.#throttle = new Throttle(ports.clock, SCRUB_SHARE, signal)
+    this.#throttle = new Throttle(ports.clock, SHARES.scrub, signal)
     this.#repairs = new BlockRepairs({ ...this.#ports, onRepaired: () => this.#count('block', 1) }, signal)
     this.#meters = scrubMeters(ports.meters, () => this.status)
     // Before the start, which may have to wait for a rebuild.

@@ -2,6 +2,7 @@
  * Pulls committed blocks when this node has fallen behind. It asks the peers in turn, verifies one part while it
  * fetches the next, and hands the blocks to Raft.
  */
+
 import type { Driver } from '../../../consensus/driver.ts'
 import { toHex } from '../../../src/bytes.ts'
 import type { SignatureSuite } from '../../../src/crypto/suite.ts'
@@ -12,6 +13,7 @@ import type { Checkpoint } from '../../../src/notes/checkpoint.ts'
 import type { Network } from '../../net/network.ts'
 import { type Clock, sleep } from '../../platform/clock.ts'
 import type { Logger } from '../../platform/logger.ts'
+import { Wakeup } from '../../platform/wakeup.ts'
 import type { AppliedBlock, LedgerStore } from '../../store/ledger-store.ts'
 import { type EvidenceCollector, forked } from '../evidence/evidence.ts'
 import type { Certifier } from '../finality/certifier.ts'
@@ -71,6 +73,7 @@ export class Puller {
   readonly #ports: PullerPorts
   /** Height up to which committed blocks exist, as far as this node has heard. */
   #target = 0
+  readonly #progress = new Wakeup()
   #pulling = false
   #refreshing = false
   #stopped = false
@@ -130,12 +133,12 @@ export class Puller {
 
   /** Call this when blocks have been applied: the next part may be handed to Raft. */
   applied(): void {
-    this.#wake()
+    this.#progress.notify()
   }
 
   stop(): void {
     this.#stopped = true
-    this.#wake()
+    this.#progress.notify()
   }
 
   async #pull(): Promise<void> {
@@ -286,13 +289,8 @@ export class Puller {
 
   /** Resolves when the block at `height` is applied, or this replica stops. */
   async #appliedTo(height: number): Promise<void> {
-    while (!this.#stopped && this.#ports.store.tip.height < height) {
-      await new Promise<void>((resolve) => {
-        this.#wake = resolve
-      })
-    }
+    while (!this.#stopped && this.#ports.store.tip.height < height) await this.#progress.wait()
   }
-  #wake: () => void = () => {}
 
   /** The quorum has certified another chain than this node has applied. Searches for who sealed both, and stops. */
   async #foundFork(peer: string, certificate: string): Promise<never> {

@@ -2,6 +2,7 @@
  * Hands the deliveries in the inbox to the ledger, those of one source in the order in which they came. Events of one source
  * and type share entries, and with mixed batches all events of a webhook. So the more of them wait, the fewer entries they need.
  */
+
 import { errorCode, errorMessage } from '../../../src/errors.ts'
 import type { JsonObject } from '../../../src/json.ts'
 import { audienceOf } from '../../../src/ledger/audience.ts'
@@ -10,6 +11,7 @@ import type { Kernel } from '../../kernel/kernel.ts'
 import { Backoff } from '../../platform/backoff.ts'
 import { boundedLog } from '../../platform/bounded-log.ts'
 import type { Logger } from '../../platform/logger.ts'
+import { Wakeup } from '../../platform/wakeup.ts'
 import type { SetAside } from '../../spool/summary.ts'
 import type { Inbox, Kept } from './inbox.ts'
 import { substituteFor } from './keep-all.ts'
@@ -55,17 +57,18 @@ export class Recorder {
   /** By number of the delivery. */
   readonly #refused = new Map<number, Refused>()
   #isIdle = false
-  #wake = () => {}
+  readonly #arrivals: Wakeup
 
   constructor(inbox: Pick<Inbox, 'values' | 'remove'>, kernel: RecorderPorts) {
     this.#inbox = inbox
     this.#kernel = kernel
+    this.#arrivals = new Wakeup(kernel.clock)
     this.#logger = boundedLog(kernel.logger, kernel.clock.elapsed)
   }
 
   /** The inbox has a new delivery. */
   arrived(): void {
-    if (this.#isIdle) this.#wake()
+    if (this.#isIdle) this.#arrivals.notify()
   }
 
   /** What the ledger refuses, the oldest first. */
@@ -97,19 +100,11 @@ export class Recorder {
 
   /** Works until `signal` aborts. */
   async run(signal: AbortSignal): Promise<void> {
-    signal.addEventListener('abort', () => this.#wake(), { once: true })
     while (!signal.aborted) {
       const due = this.#due()
       this.#isIdle = due.length === 0
       const pauseMs = this.#isIdle ? CHECK_MS : await this.#record(due, signal)
-      if (signal.aborted) return
-      await new Promise<void>((resolve) => {
-        const cancel = this.#kernel.clock.after(pauseMs, resolve)
-        this.#wake = () => {
-          cancel()
-          resolve()
-        }
-      })
+      await this.#arrivals.wait({ ms: pauseMs, signal })
     }
   }
 

@@ -3,10 +3,12 @@
  * common pool in a notice, or sends the key itself. Both ends delete a key that no slave requests in time, because a
  * stored key can be stolen.
  */
+
 import { errorMessage } from '../../../../src/errors.ts'
 import { BoundedMap } from '../../../platform/bounded-map.ts'
 import type { Clock } from '../../../platform/clock.ts'
 import type { Logger } from '../../../platform/logger.ts'
+import { Wakeup } from '../../../platform/wakeup.ts'
 import type { Notice } from './control.ts'
 import { KeyServiceError, notFound, unavailable } from './key-errors.ts'
 import type { IssuedKey, KeyLink } from './key-issuer.ts'
@@ -52,11 +54,12 @@ export class KeyClaims {
   readonly #held = new Map<string, HeldKey>()
   readonly #shares = new ShareCollector()
   /** Slaves that wait for a notice. */
-  readonly #waiting = new Set<() => void>()
+  readonly #changes: Wakeup
   readonly #stopExpiry: () => void
 
   constructor(options: KeyClaimsOptions) {
     this.#options = options
+    this.#changes = new Wakeup(options.clock)
     this.#stopExpiry = options.clock.every(options.limits.unclaimedMs / 4, () => void this.expire())
   }
 
@@ -82,7 +85,7 @@ export class KeyClaims {
     const slaves = key.slaves.filter((sae) => this.#options.routes.isLocal(sae))
     if (slaves.length === 0 || this.#held.size >= NOTICES_MAX) return
     this.#held.set(key.id, { bytes, master: key.master, slaves: new Set(slaves), untilMs: this.#untilMs() })
-    for (const wake of this.#waiting) wake()
+    this.#changes.notify()
   }
 
   /** @param from id of the KME at the other end of the link; it can speak for its own applications only */
@@ -92,7 +95,7 @@ export class KeyClaims {
       if (!this.#options.routes.isAt(notice.master, from)) continue
       this.#notices.set(notice.id, { ...notice, from, untilMs })
     }
-    for (const wake of this.#waiting) wake()
+    this.#changes.notify()
   }
 
   /** Until when a key that comes now is kept. */
@@ -129,7 +132,7 @@ export class KeyClaims {
 
   close(): void {
     this.#stopExpiry()
-    for (const wake of this.#waiting) wake()
+    this.#changes.notify()
     for (const { bytes } of this.#held.values()) bytes.fill(0)
     this.#held.clear()
   }
@@ -174,26 +177,9 @@ export class KeyClaims {
   }
 
   async #waitForNotices(ids: readonly string[]): Promise<void> {
-    const deadlineMs = this.#options.clock.elapsed() + NOTICE_WAIT_MS
-    while (!ids.every((id) => this.#notices.has(id) || this.#held.has(id))) {
-      if (!(await this.#noticeBefore(deadlineMs))) return
-    }
-  }
-
-  /** Resolves to false if no notice has arrived in time. */
-  async #noticeBefore(deadlineMs: number): Promise<boolean> {
     const { clock } = this.#options
-    const leftMs = deadlineMs - clock.elapsed()
-    if (leftMs <= 0) return false
-    return new Promise((resolve) => {
-      const finish = (hasCome: boolean) => {
-        cancel()
-        this.#waiting.delete(wake)
-        resolve(hasCome)
-      }
-      const wake = () => finish(true)
-      const cancel = clock.after(leftMs, () => finish(false))
-      this.#waiting.add(wake)
-    })
+    const deadlineMs = clock.elapsed() + NOTICE_WAIT_MS
+    while (clock.elapsed() < deadlineMs && !ids.every((id) => this.#notices.has(id) || this.#held.has(id)))
+      await this.#changes.wait({ ms: deadlineMs - clock.elapsed() })
   }
 }

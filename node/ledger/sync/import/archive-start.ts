@@ -2,8 +2,10 @@
  * Starts a new node from an archive. The node takes no part in the ledger until the import has ended, and verifies the old
  * signatures afterwards, in the background. If one is invalid, it never takes part again with this store.
  */
+
 import { errorCode, errorMessage, QatError } from '../../../../src/errors.ts'
 import type { ClusterStatus } from '../../../api/results.ts'
+import { SHARES } from '../../../platform/background-budget.ts'
 import type { Logger } from '../../../platform/logger.ts'
 import type { Meters } from '../../../platform/metrics.ts'
 import { OperationError } from '../../../platform/operation-error.ts'
@@ -13,8 +15,6 @@ import { ArchiveImport, type ImportPorts, type OpenArchive } from './archive-imp
 import { openArchive } from './open-archive.ts'
 import { verifyImported } from './verify-imported.ts'
 
-/** The share of the time that decoding old blocks may take. Their signatures wait behind those of new ones. */
-const VERIFY_SHARE = 0.5
 const RETRY_MS = 10_000
 const SAVE_MS = 2_000
 
@@ -149,7 +149,7 @@ export class ArchiveStart {
   async #verify(hold: Hold): Promise<void> {
     const { store, suite, clock, logger } = this.#ports
     const { signal } = this.#stop
-    const throttle = new Throttle(clock, VERIFY_SHARE, signal)
+    const throttle = new Throttle(clock, SHARES.import, signal)
     let savedMs = clock.elapsed()
     while (!signal.aborted && this.#verified < this.#imported) {
       const height = this.#verified + 1

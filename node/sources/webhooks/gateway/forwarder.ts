@@ -20,6 +20,7 @@ import { Backoff } from '../../../platform/backoff.ts'
 import type { Clock } from '../../../platform/clock.ts'
 import type { Logger } from '../../../platform/logger.ts'
 import { SerialQueue } from '../../../platform/serial-queue.ts'
+import { Wakeup } from '../../../platform/wakeup.ts'
 import type { Appended, Spool } from '../../../spool/spool.ts'
 import type { Received } from '../receive.ts'
 import { replayKey } from '../repeated.ts'
@@ -71,11 +72,11 @@ export class Forwarder {
   readonly #recent = new Map<string, Promise<Written>>()
   /** One at a time, because each event names the one before it. */
   readonly #writes = new SerialQueue()
-  #wake = () => {}
-  #hasNew = true
+  readonly #written: Wakeup
 
   constructor(options: ForwarderOptions) {
     this.#options = options
+    this.#written = new Wakeup(options.clock)
   }
 
   /** Signs the events. Answers when they are on the disk, for each of them. Throws SpoolError. */
@@ -143,13 +144,12 @@ export class Forwarder {
       return
     }
     for (const { resolve } of waiting) resolve({ ...file, submission: { id, status: 'pending' } })
-    this.#hasNew = true
-    this.#wake()
+    this.#written.notify()
   }
 
   /** Sends what waits until `signal` aborts. */
   async run(signal: AbortSignal): Promise<void> {
-    const { clock, logger } = this.#options
+    const { logger } = this.#options
     const nodes = new NodeList(this.#options.nodes)
     const target: Target = {
       rpc: nodes.current,
@@ -157,9 +157,8 @@ export class Forwarder {
       onNotice: ({ code, message }) => logger.warn({ code, error: message }, 'a node does not respond'),
     }
     const backoff = new Backoff(RETRY_MS)
-    signal.addEventListener('abort', () => this.#wake(), { once: true })
     while (!signal.aborted) {
-      this.#hasNew = false
+      const since = this.#written.version
       const node = nodes.current
       const problem = await this.#send(target)
       if (problem === undefined) backoff.reset()
@@ -167,11 +166,8 @@ export class Forwarder {
         logger.warn({ from: node, error: problem }, 'events are waiting in the spool')
         nodes.leave(node)
       }
-      if (signal.aborted || this.#hasNew) continue
-      await new Promise<void>((resolve) => {
-        this.#wake = resolve
-        if (problem !== undefined) clock.after(backoff.next(), resolve)
-      })
+      if (since !== this.#written.version) continue
+      await this.#written.wait({ ms: problem === undefined ? undefined : backoff.next(), signal })
     }
   }
 

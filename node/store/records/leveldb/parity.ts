@@ -4,10 +4,12 @@
  *
  * `parity/<table>.parity` has the XOR of all sectors, the CRC-32 of each sector, and the CRC-32 of both.
  */
+
 import { closeSync, fstatSync, fsyncSync, openSync, readFileSync, readSync, writeSync } from 'node:fs'
 import { readdir, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
+import { SHARES } from '../../../platform/background-budget.ts'
 import { type Clock, systemClock } from '../../../platform/clock.ts'
 import { makeFolder, replaceFile } from '../../../platform/durable-file.ts'
 import { systemCode } from '../../../platform/system-code.ts'
@@ -18,8 +20,6 @@ import type { Table } from './table.ts'
 export const PARITY_DIRECTORY = 'parity'
 const SECTOR_BYTES = 4_096
 const SECTORS_AT_ONCE = 64
-/** Of the time. At full speed, the parity of a flushed table would delay several blocks. */
-const SHARE = 0.15
 const NAME = /^\d+\.parity$/
 /** When the store closes, larger tables wait for its next opening. */
 const LAST_MINUTE_BYTES = 4 * 1024 * 1024
@@ -78,7 +78,7 @@ export class ParityKeeper {
 
   constructor(directory: string, clock: Pick<Clock, 'after' | 'elapsed'> = systemClock) {
     this.#directory = directory
-    this.#throttle = new Throttle(clock, SHARE, new AbortController().signal)
+    this.#throttle = new Throttle(clock, SHARES.parity, new AbortController().signal)
   }
 
   /** Works in the background. A table that gets no parity, as on a full disk, gets it at the next call. */
