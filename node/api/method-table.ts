@@ -1183,6 +1183,32 @@ export interface Methods {
   }
 }
 
+/** Clients retry these methods, also at another node. */
+export const IDEMPOTENT: ReadonlySet<keyof Methods> = new Set([
+  'entry.submit',
+  'submission.status',
+  'entry.get',
+  'entry.query',
+  'entry.values',
+  'entry.prove',
+  'block.get',
+  'checkpoint.get',
+  'proof.inclusion',
+  'proof.consistency',
+  'ledger.sync',
+  'policy.get',
+  'policy.updates',
+  'membership.get',
+  'genesis.get',
+  'node.status',
+  'cluster.status',
+  'access.get',
+  'entry.complete',
+  'epoch.close',
+  'vault.rules',
+  'rpc.discover',
+])
+
 export type EventPlace = {
   readonly position: number
   readonly of: number

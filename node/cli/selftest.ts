@@ -177,7 +177,7 @@ async function submit(
           { rpc: node.rpc },
           { entry: envelopeJson(await signEvents([event], ledger, await openSigner(key))) },
         ] as const)
-  const ask = (timeoutMs: number) => ({ ...params, wait: 'ordered', timeoutMs })
+  const ask = (timeoutMs: number) => ({ ...params, wait: 'ordered', timeoutMs }) as const
   return readReply(await askUntil(target, method, ask, endMs - performance.now()), submission)
 }
 

@@ -1,18 +1,20 @@
 /** `call` of the client. */
+
 import type { Json, JsonObject } from '../../src/json.ts'
 import { WAIT_MS_DEFAULT, WAIT_MS_MAX } from '../api/limits.ts'
 import type { RpcOptions } from './reader-types.ts'
+import type { MethodName, Params } from './rpc.ts'
 import { ask, QUESTION_MS, type Target } from './rpc.ts'
 import { targetOf } from './session.ts'
 
 export function call(
   target: Target,
-  method: string,
+  method: MethodName,
   params: object = {},
   options: RpcOptions = {},
 ): Promise<Json> {
   const timeoutMs = options.timeoutMs ?? QUESTION_MS + waitOf(method, params as JsonObject)
-  return ask(targetOf({ target }, options), method, params as JsonObject, timeoutMs)
+  return ask(targetOf({ target }, options), method, params as Params<MethodName>, timeoutMs)
 }
 
 /** How long the node may wait before it answers. */

@@ -28,7 +28,7 @@ import { groupBy } from '../platform/group-by.ts'
 import { OperationError } from '../platform/operation-error.ts'
 import { pause } from './pause.ts'
 import { genesisBytes, policyUpdates, readReply } from './replies.ts'
-import { askUntil, type Target } from './rpc.ts'
+import { askUntil, type MethodName, type Params, type Target } from './rpc.ts'
 import type { TrustedPolicy } from './session.ts'
 
 /** For one call, with its retries. */
@@ -88,7 +88,7 @@ export class CertifiedEntries {
     }
   }
 
-  #call(method: string, params: Record<string, Json> = {}): Promise<Json> {
+  #call<Name extends MethodName>(method: Name, params: Params<Name>): Promise<Json> {
     return askUntil(this.#target, method, () => params, CALL_MS)
   }
 
@@ -99,7 +99,7 @@ export class CertifiedEntries {
     const { known, patience } = this.#how
     while (!known.tree || known.tree.size < size) {
       const startMs = performance.now()
-      const newest = (await this.#call('checkpoint.get')) as unknown as CheckpointView
+      const newest = (await this.#call('checkpoint.get', {})) as unknown as CheckpointView
       if (!known.tree || newest.size > known.tree.size) await this.#certify(newest.note)
       if (known.tree!.size >= size || patience.leftMs <= 0) break
       await pause(POLL_MS, this.#target.signal)
@@ -170,7 +170,7 @@ export class CertifiedEntries {
       if (end > (known.members?.end ?? 0)) known.members = { sequence, end }
     }
     if (!known.members) {
-      const { leaves } = decodeBlock(readReply(await this.#call('genesis.get'), genesisBytes))
+      const { leaves } = decodeBlock(readReply(await this.#call('genesis.get', {}), genesisBytes))
       await this.#verifyLeaf(leafHash(leaves.at(-1)!), leaves.length - 1, tree)
       for (const leaf of leaves) this.#addMember(leaf, 0)
       return reach(0, leaves.length)

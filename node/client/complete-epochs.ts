@@ -1,5 +1,5 @@
 /** Requests the epochs of a period from one node. Nothing here is verified: `listComplete` does that. Runs in browsers, too. */
-import { array, count, formatInstant, instant, type Json, type JsonObject, object } from '../../src/json.ts'
+import { array, count, formatInstant, instant, type Json, object } from '../../src/json.ts'
 import { type EpochRecord, epochRecordFromJson } from '../../src/ledger/epoch-record.ts'
 import {
   COMPLETE_BYTES_MAX,
@@ -13,9 +13,10 @@ import { WrongAnswer } from '../api/wrong-answer.ts'
 import { OperationError } from '../platform/operation-error.ts'
 import { pause } from './pause.ts'
 import { readReply } from './replies.ts'
+import type { MethodName, Params } from './rpc.ts'
 
 /** Makes a JSON-RPC call. All calls must go to the same node. */
-export type Call = (method: string, params: JsonObject) => Promise<Json>
+export type Call = <Name extends MethodName>(method: Name, params: Params<Name>) => Promise<Json>
 
 /** Times are in ms since 1970. */
 export interface FetchedEpochs {

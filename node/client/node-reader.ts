@@ -82,7 +82,12 @@ async function searchDecisions(call: Call, tree: LogTree): Promise<PlacedLeaf[]>
   const found: PlacedLeaf[] = []
   let cursor: string | undefined
   for (let pages = 0; pages < PAGES_MAX; pages++) {
-    const query = { type: DECISIONS, order: 'asc', limit: QUERY_LIMIT_MAX, ...(cursor && { cursor }) }
+    const query = {
+      type: DECISIONS,
+      order: 'asc',
+      limit: QUERY_LIMIT_MAX,
+      ...(cursor && { cursor }),
+    } as const
     const { entries, next } = readReply(await call('entry.query', query), queryPage)
     for (const { entry, index } of entries) {
       if (entry.payloadType !== PAYLOAD_TYPES.decision || index === undefined) continue

@@ -1,4 +1,5 @@
 /** Collects the proof set of many entries from a node, within a deadline. */
+
 import { FormatError } from '../../src/errors.ts'
 import { count, type Json, object } from '../../src/json.ts'
 import {
@@ -9,6 +10,7 @@ import {
 } from '../../src/light/collect-proof-set.ts'
 import type { EntryView } from '../api/results.ts'
 import { OperationError } from '../platform/operation-error.ts'
+import type { Call } from './complete-epochs.ts'
 import { readReply } from './replies.ts'
 import { askUntil, type Target } from './rpc.ts'
 
@@ -45,8 +47,7 @@ export async function collectProofs(
   onProgress: (share: number) => void,
   records?: readonly IndexedLeaf[],
 ): Promise<Collected> {
-  const call = (method: string, params: Record<string, Json>) =>
-    askUntil(target, method, () => params, endMs - performance.now())
+  const call: Call = (method, params) => askUntil(target, method, () => params, endMs - performance.now())
 
   checkCount(entries.length)
   const certified = readReply(await call('checkpoint.get', {}), certifiedBy)

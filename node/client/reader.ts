@@ -1,4 +1,5 @@
 /** The reading half of the client. It checks arguments, and loads the code of each method when that is first called. */
+
 import { ML_DSA } from '../../src/crypto/suite.ts'
 import { isTimestamp } from '../../src/ledger/timestamp.ts'
 import {
@@ -31,6 +32,7 @@ import type {
   WatchFilter,
 } from './reader-types.ts'
 import type { Reads } from './reads.ts'
+import type { MethodName } from './rpc.ts'
 import type { Session } from './session.ts'
 
 /** The compiler holds these to the members of their types. */
@@ -142,7 +144,7 @@ export function readerOf(session: Session): LedgerReader {
         yield* (await import('./verified-events.ts')).verifiedEvents(session, filter, how)
       },
     },
-    async call(method: string, params?: object, how?: RpcOptions) {
+    async call(method: MethodName, params?: object, how?: RpcOptions) {
       checkArguments('call', [method, params, how], {
         method: STRING,
         params: optional(OBJECT),

@@ -5,6 +5,7 @@ import type { Json } from '../../src/json.ts'
 import { checkAnswer } from '../api/answers.ts'
 import { TEMPORARY_CODES } from '../api/errors.ts'
 import { WAIT_MS_DEFAULT, WAIT_MS_MAX } from '../api/limits.ts'
+import { IDEMPOTENT, type Methods } from '../api/method-table.ts'
 import type { Submission } from '../api/results.ts'
 import { reached, type Stage } from '../api/stages.ts'
 import { Backoff } from '../platform/backoff.ts'
@@ -46,29 +47,28 @@ export const NOTICE_SILENCE_MS = 3_000
 const BACKOFF_MS_MIN = 100
 const BACKOFF_MS_MAX = 2_000
 
-/** The ledger's own methods, which every node answers alike, and which may be repeated. */
-const IDEMPOTENT =
-  /^(?:entry\.\w+|epoch\.close|submission\.status|(?:block|checkpoint|policy|membership|genesis|access)\.get|proof\.\w+|ledger\.sync|policy\.updates|(?:node|cluster)\.status|vault\.rules|rpc\.discover)$/
-
 /** With several nodes, a call waits at most this long at one of them, so that a silent node leaves time for the others. */
 const FAILOVER_WAIT_MS = 8_000
 
-type Params = Record<string, Json>
+export type MethodName = keyof Methods
+export type Params<Name extends MethodName> = Methods[Name]['params']
 
 /**
  * Makes one call. It goes on to the next node if that is safe: the method is idempotent, or the request was not sent.
  * Throws RpcError if the node refuses it, WrongAnswer if the answer does not belong to the question, else ClientError.
+ * The result has no type, because the node is not trusted: decode it with `readReply`.
  * @param timeoutMs for each node
  */
-export async function ask(
+export async function ask<Name extends MethodName>(
   target: Target,
-  method: string,
-  params: Params = {},
+  method: Name,
+  params?: Params<Name>,
   timeoutMs = QUESTION_MS,
 ): Promise<Json> {
-  const isIdempotent = IDEMPOTENT.test(method)
+  const isIdempotent = IDEMPOTENT.has(method)
   const mayRepeat = (error: QatError) => isIdempotent || error.facts.sent === false
-  const round = () => atAnyNode(target, (rpc) => askNode(target, rpc, method, params, timeoutMs), mayRepeat)
+  const round = () =>
+    atAnyNode(target, (rpc) => askNode(target, rpc, method, params ?? {}, timeoutMs), mayRepeat)
   if (target.retryMs === undefined) return round()
   return retrying(target, performance.now() + target.retryMs, round, mayRepeat)
 }
@@ -78,10 +78,10 @@ export async function ask(
  * receives the time that the node itself may wait, which can be less than the budget. Throws the last failure. With
  * `isHasty`, the budget is exact, and a node that cannot be reached is not tried again.
  */
-export function askUntil(
+export function askUntil<Name extends MethodName>(
   target: Target,
-  method: string,
-  params: (waitMs: number) => Params,
+  method: Name,
+  params: (waitMs: number) => Params<Name>,
   budgetMs: number,
   isHasty = false,
 ): Promise<Json> {
@@ -108,8 +108,8 @@ export function askUntil(
 async function askNode(
   target: Target,
   rpc: string,
-  method: string,
-  params: Params,
+  method: MethodName,
+  params: object,
   timeoutMs: number,
 ): Promise<Json> {
   const answer = await clientOf(target, rpc, timeoutMs).call<Json>(method, params)

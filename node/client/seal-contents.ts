@@ -213,7 +213,7 @@ async function newestRules(
     Array.isArray(kept?.signers) && kept.signers.some((signer) => signers.includes(String(signer)))
   const known = isSame ? kept : undefined
   const since = policySequence(trusted)
-  const params = { ...(since !== undefined && { since }), ...(known && { known: known.id! }) }
+  const params = { ...(since !== undefined && { since }), ...(known && { known: String(known.id) }) }
   const { id, proof, updates } = object(await ask(target, 'vault.rules', params, timeoutMs), 'The response')
   if (known && id === known.id) return known
   if (proof === undefined) {

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { utf8 } from '../../src/bytes.ts'
 import type { Signer } from '../../src/crypto/suite.ts'
-import { formatInstant, type Json, type JsonObject, parseJson } from '../../src/json.ts'
+import { formatInstant, type JsonObject, parseJson } from '../../src/json.ts'
 import { type Entry, signEntry } from '../../src/ledger/entry.ts'
 import { decodeExactEvents } from '../../src/ledger/entry-events.ts'
 import { fillIn, unfill } from '../../src/ledger/filled-in.ts'
@@ -67,6 +67,6 @@ function keyPath(name: string): string {
 }
 
 /** The parameter of `entry.submit`. */
-export function envelopeJson(entry: Entry): Json {
-  return parseJson(entry.bytes, ENTRY_BYTES_MAX)
+export function envelopeJson(entry: Entry): JsonObject {
+  return parseJson(entry.bytes, ENTRY_BYTES_MAX) as JsonObject
 }

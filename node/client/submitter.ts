@@ -1,4 +1,5 @@
 /** Puts events and entries on the wire, through the write loop. The transport retries calls and fails over to other nodes. */
+
 import { fromBase64 } from '../../src/bytes.ts'
 import type { Signer } from '../../src/crypto/suite.ts'
 import { errorCode } from '../../src/errors.ts'
@@ -12,6 +13,7 @@ import { systemClock } from '../platform/clock.ts'
 import { OperationError } from '../platform/operation-error.ts'
 import { eventsIn, type Waiting } from '../spool/record.ts'
 import { eventAnswers, ledgerOf, readReply, submission } from './replies.ts'
+import type { MethodName, Params } from './rpc.ts'
 import { askUntil, type Target } from './rpc.ts'
 import { envelopeJson, signEvents, signForOther } from './sign-input.ts'
 import { ClientError } from './transport.ts'
@@ -87,7 +89,7 @@ export class Submitter {
   async #depositKeys({ keys, ...content }: Waiting): Promise<RpcError | undefined> {
     if (!keys) return undefined
     const isSigned = 'entry' in content
-    const params = { keys: [...keys], ...(isSigned && content) }
+    const params = { keys: [...keys], ...(isSigned && content) } as Params<'vault.keep'>
     return this.#ask('vault.keep', () => params, !isSigned).then(() => undefined, asRefusal)
   }
 
@@ -109,7 +111,7 @@ export class Submitter {
     if ('entry' in parcel) return this.#submitSigned(parcel.entry, stage, signer)
     if (signer) return this.#submitSigned(await this.sign(eventsIn(parcel), signer), stage, signer)
     const submit = async () => [
-      readReply(await this.#call('event.submit', { event: parcel.events }, stage), submission),
+      readReply(await this.#call('event.submit', { event: parcel.events as JsonObject }, stage), submission),
     ]
     return this.#write([parcel], submit, stage)
   }
@@ -117,7 +119,7 @@ export class Submitter {
   async #submitSigned(entry: Json, stage: Stage, signer: Signer | undefined): Promise<Verdict[]> {
     const { onConflict, onUnknownKey } = this.#submitting.policy
     const submit = async ([latest]: readonly Json[]) => [
-      readReply(await this.#call('entry.submit', { entry: latest! }, stage), submission),
+      readReply(await this.#call('entry.submit', { entry: latest as JsonObject }, stage), submission),
     ]
     if (!signer) return this.#write([entry], submit, stage)
     const verdicts = await this.#write([entry], submit, stage, {
@@ -187,13 +189,17 @@ export class Submitter {
     return outcomes.map(verdictOf)
   }
 
-  #call(method: string, params: Record<string, Json>, wait: Stage): Promise<Json> {
+  #call<Name extends 'event.submit' | 'entry.submit'>(
+    method: Name,
+    params: Params<Name>,
+    wait: Stage,
+  ): Promise<Json> {
     return this.#ask(method, (timeoutMs) => ({ ...params, wait, timeoutMs }))
   }
 
-  #ask(
-    method: string,
-    params: (waitMs: number) => Record<string, Json>,
+  #ask<Name extends MethodName>(
+    method: Name,
+    params: (waitMs: number) => Params<Name>,
     needsToken = method === 'event.submit',
   ): Promise<Json> {
     const { target, endMs, policy } = this.#submitting

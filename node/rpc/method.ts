@@ -14,6 +14,8 @@ export interface Method<P extends TObject = TObject, R extends TSchema = TSchema
   readonly needs: Need
   /** Our own errors that a correct call may get, in addition to the standard ones and `rate-limited`. */
   readonly errors: readonly RpcErrorName[]
+  /** Repeating a call does no harm, and every node answers it alike. So clients retry it, also at another node. */
+  readonly isIdempotent?: true
   /** Works on a WebSocket only. */
   readonly socketOnly?: true
   /** Waits for an event and answers briefly. In a batch such calls wait concurrently. */

@@ -31,6 +31,7 @@ export function ledgerMethods(service: LedgerService): readonly Method[] {
       result: r.Submission,
       errors: SUBMISSION_ERRORS,
       needs: 'nothing',
+      isIdempotent: true,
       waits: true,
       async handle({ entry, wait = 'ordered', timeoutMs = WAIT_MS_DEFAULT }, { sender }) {
         const given = readForeignEnvelope(entry)
@@ -69,6 +70,7 @@ export function ledgerMethods(service: LedgerService): readonly Method[] {
       result: r.Submission,
       errors: ['not-found', 'refused', 'event-conflict', 'unavailable'],
       needs: 'nothing',
+      isIdempotent: true,
       waits: true,
       handle: ({ id, wait = 'pending', timeoutMs = WAIT_MS_DEFAULT }) =>
         service.submission(id, wait, timeoutMs),
@@ -80,6 +82,7 @@ export function ledgerMethods(service: LedgerService): readonly Method[] {
       result: r.EntryView,
       errors: ['not-found', 'unavailable'],
       needs: 'read',
+      isIdempotent: true,
       reads: true,
       isLookup: true,
       async handle({ id, index }, { content }) {
@@ -96,6 +99,7 @@ export function ledgerMethods(service: LedgerService): readonly Method[] {
       result: s.QueryPage,
       errors: ['unavailable'],
       needs: 'read',
+      isIdempotent: true,
       reads: true,
       handle: query,
     }),
@@ -106,6 +110,7 @@ export function ledgerMethods(service: LedgerService): readonly Method[] {
       result: s.ValuePage,
       errors: [],
       needs: 'read',
+      isIdempotent: true,
       reads: true,
       handle: ({ attribute, pattern = '*' }, { onRead, content }) =>
         content.values({ attribute, pattern }, onRead),
@@ -117,6 +122,7 @@ export function ledgerMethods(service: LedgerService): readonly Method[] {
       result: r.BundleFiles,
       errors: ['not-found', 'not-final', 'unavailable'],
       needs: 'read',
+      isIdempotent: true,
       reads: true,
       isLookup: true,
       handle: ({ id, since }, { content }) => content.bundle(id, since),
@@ -128,6 +134,7 @@ export function ledgerMethods(service: LedgerService): readonly Method[] {
       result: r.BlockView,
       errors: ['not-found'],
       needs: 'read',
+      isIdempotent: true,
       reads: true,
       handle: ({ height }, { onRead }) => service.block(height, onRead),
     }),
@@ -138,6 +145,7 @@ export function ledgerMethods(service: LedgerService): readonly Method[] {
       result: r.CheckpointView,
       errors: ['not-final'],
       needs: 'read',
+      isIdempotent: true,
       reads: true,
       isLookup: true,
       handle: () => service.checkpoint(),
@@ -165,6 +173,7 @@ export function ledgerMethods(service: LedgerService): readonly Method[] {
       result: s.Hashes,
       errors: ['not-found'],
       needs: 'read',
+      isIdempotent: true,
       reads: true,
       isLookup: true,
       async handle({ index, size }) {
@@ -179,6 +188,7 @@ export function ledgerMethods(service: LedgerService): readonly Method[] {
       result: s.Hashes,
       errors: ['not-found'],
       needs: 'read',
+      isIdempotent: true,
       reads: true,
       isLookup: true,
       async handle({ from, to }) {
@@ -194,6 +204,7 @@ export function ledgerMethods(service: LedgerService): readonly Method[] {
       result: s.SyncAnswer,
       errors: ['unavailable'],
       needs: 'read-all',
+      isIdempotent: true,
       reads: true,
       handle: async ({ from }, { content }) => ({ answer: toBase64(await content.sync(from)) }),
     }),
@@ -208,6 +219,7 @@ export function ledgerMethods(service: LedgerService): readonly Method[] {
       result: s.Policy,
       errors: [],
       needs: 'read',
+      isIdempotent: true,
       reads: true,
       handle({ first }) {
         const { policy, genesis } = service.view()
@@ -221,6 +233,7 @@ export function ledgerMethods(service: LedgerService): readonly Method[] {
       result: s.PolicyUpdates,
       errors: [],
       needs: 'read',
+      isIdempotent: true,
       reads: true,
       handle: async ({ since }) => ({ updates: toBase64(await service.policyUpdates(since)) }),
     }),
@@ -231,6 +244,7 @@ export function ledgerMethods(service: LedgerService): readonly Method[] {
       result: r.MembershipView,
       errors: [],
       needs: 'read',
+      isIdempotent: true,
       reads: true,
       handle: () => service.view().membership,
     }),
@@ -242,6 +256,7 @@ export function ledgerMethods(service: LedgerService): readonly Method[] {
       result: r.GenesisView,
       errors: [],
       needs: 'read',
+      isIdempotent: true,
       reads: true,
       handle: () => service.view().genesis,
     }),
@@ -252,6 +267,7 @@ export function ledgerMethods(service: LedgerService): readonly Method[] {
       result: r.NodeStatus,
       errors: [],
       needs: 'read',
+      isIdempotent: true,
       handle: () => service.view().status,
     }),
     method({
@@ -261,6 +277,7 @@ export function ledgerMethods(service: LedgerService): readonly Method[] {
       result: r.ClusterStatus,
       errors: [],
       needs: 'read',
+      isIdempotent: true,
       handle: () => service.view().cluster,
     }),
     method({
@@ -270,6 +287,7 @@ export function ledgerMethods(service: LedgerService): readonly Method[] {
       result: s.AccessView,
       errors: [],
       needs: 'nothing',
+      isIdempotent: true,
       handle(_, { visitor, scope }) {
         const { account, openReads } = visitor()
         const { name, role } = account ?? {}

@@ -30,6 +30,7 @@ export function withDiscovery(
       result: Type.Unsafe<object>({ type: 'object', description: 'An OpenRPC document' }),
       errors: [],
       needs: 'nothing',
+      isIdempotent: true,
       reads: true,
       // Cached, since the methods never change.
       handle: () => {
@@ -48,7 +49,8 @@ export function openRpcDocument(methods: readonly Method[], paths: Readonly<Reco
       title: 'Quantum Audit Trail',
       description:
         'JSON-RPC 2.0 over HTTP (POST /rpc) and WebSocket (/ws). Every error has a stable code in ' +
-        'data.code. `x-needs` and `x-paths` name the permissions that callers need.',
+        'data.code. `x-needs` and `x-paths` name the permissions that callers need. ' +
+        'A method with `x-idempotent` may be retried at any node.',
       version: INTERFACE_VERSION,
     },
     methods: methods.map(describe),
@@ -65,6 +67,7 @@ function describe(method: Method): object {
     name: method.name,
     summary: method.summary,
     'x-needs': method.needs,
+    ...(method.isIdempotent && { 'x-idempotent': true }),
     tags: method.socketOnly ? [{ name: 'websocket' }] : [{ name: 'http' }, { name: 'websocket' }],
     paramStructure: 'by-name',
     params: describeParams(method),

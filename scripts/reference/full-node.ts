@@ -22,6 +22,7 @@ export interface DescribedMethod {
   readonly name: string
   readonly summary: string
   readonly 'x-needs': Need
+  readonly 'x-idempotent'?: true
   readonly tags: readonly { readonly name: string }[]
   readonly params: readonly { readonly name: string; readonly required: boolean; readonly schema: Schema }[]
   readonly result: { readonly schema: Schema }

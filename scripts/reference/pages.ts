@@ -78,17 +78,17 @@ function helpOf(command: Command): string {
 }
 
 function rpcPage({ methods, paths }: Offer): string {
-  const rows = methods.map(({ name, summary, params, 'x-needs': needs }) => {
+  const rows = methods.map(({ name, summary, params, 'x-needs': needs, 'x-idempotent': isIdempotent }) => {
     const names = params.map((param) => code(param.name + (param.required ? '' : '?')))
-    return [code(name), summary, names.join(', '), needs]
+    return [code(name), summary, names.join(', '), needs, isIdempotent ? 'yes' : '']
   })
   return page(
     'JSON-RPC',
     'A node serves JSON-RPC 2.0 at `POST /rpc` or on the WebSocket `/ws`. `rpc.discover` returns the JSON Schema of each parameter and ' +
       'result. [How calls behave](../../node/rpc/README.md) explains stages, pages of results and subscriptions.',
     '## Methods',
-    'A question mark means that the parameter is optional.',
-    table(['method', 'what it does', 'parameters', 'needs'], rows),
+    'A question mark means that the parameter is optional. Clients retry an idempotent method, also at another node.',
+    table(['method', 'what it does', 'parameters', 'needs', 'idempotent'], rows),
     '## Other paths',
     table(
       ['path', 'needs'],

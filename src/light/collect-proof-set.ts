@@ -31,6 +31,13 @@ export interface Certified {
   readonly size: number
 }
 
+interface ProofCalls {
+  (method: 'entry.get', params: { readonly index: number }): Promise<Json>
+  (method: 'entry.prove', params: { readonly id: string }): Promise<Json>
+  (method: 'block.get', params: { readonly height: number }): Promise<Json>
+  (method: 'proof.inclusion', params: { readonly index: number; readonly size: number }): Promise<Json>
+}
+
 /**
  * Returns the proof set of `entries`, which the certificate must cover (proof-set.ts). Throws FormatError too-large if
  * they are too many, and other FormatErrors if the node's answers are not in their format.
@@ -39,7 +46,7 @@ export interface Certified {
  * @param records further leaves that the set shows, beside those that its entries need
  */
 export async function collectProofSet(
-  call: (method: string, params: JsonObject) => Promise<Json>,
+  call: ProofCalls,
   { note, size }: Certified,
   entries: readonly FinalEntry[],
   onProgress: (share: number) => void = () => undefined,

@@ -2,7 +2,7 @@
 import { fromBase64, toHex, utf8 } from '../bytes.ts'
 import { sha256 } from '../crypto/hash.ts'
 import type { SignatureSuite } from '../crypto/suite.ts'
-import { type Json, type JsonObject, object } from '../json.ts'
+import { type Json, object } from '../json.ts'
 import type { Genesis } from '../ledger/genesis.ts'
 import { policyOf } from '../ledger/membership.ts'
 import { fingerprintDigits } from '../notes/fingerprint.ts'
@@ -19,7 +19,10 @@ export interface PolicyHistory {
   readonly firstUpdates: string
 }
 
-export type NodeCall = (method: string, params: JsonObject) => Promise<Json>
+export interface NodeCall {
+  (method: 'policy.get', params: { readonly first: true }): Promise<Json>
+  (method: 'policy.updates', params: { readonly since: number }): Promise<Json>
+}
 
 /** About 150 changes of a ledger with four validators. */
 const PAGE_HISTORY_CHARS_MAX = 4_000_000
@@ -33,13 +36,13 @@ export const validatorsFingerprint = (policy: string): string =>
 
 /** Undefined if the policy has the first validators, or the node does not tell. Verifies nothing. */
 export async function fetchPolicyHistory(call: NodeCall, policy: string): Promise<PolicyHistory | undefined> {
-  const get = async (method: string, params: JsonObject, member: string) =>
-    String(object(await call(method, params), 'The response')[member])
+  const get = async (reply: Promise<Json>, member: string) =>
+    String(object(await reply, 'The response')[member])
   try {
     if (!policySequence(parsePolicy(policy))) return undefined
-    const firstPolicy = await get('policy.get', { first: true }, 'policy')
+    const firstPolicy = await get(call('policy.get', { first: true }), 'policy')
     if (validatorsFingerprint(firstPolicy) === validatorsFingerprint(policy)) return undefined
-    return { firstPolicy, firstUpdates: await get('policy.updates', { since: 0 }, 'updates') }
+    return { firstPolicy, firstUpdates: await get(call('policy.updates', { since: 0 }), 'updates') }
   } catch {
     return undefined
   }

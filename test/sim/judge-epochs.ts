@@ -16,8 +16,8 @@ export interface Proving {
 
 /** The node's pages for an inquiry, as a client gets them. */
 export function epochsOf({ completeness }: Proving, inquiry: Inquiry) {
-  const call: Call = async (_method, { next }) =>
-    (await completeness.prover.page(inquiry, next as number | undefined, () => {})) as unknown as Json
+  const call: Call = async (_method, params) =>
+    (await completeness.prover.page(inquiry, (params as { next?: number }).next, () => {})) as unknown as Json
   return fetchEpochs(call, inquiry)
 }
 

@@ -118,7 +118,7 @@ async function backup({ token, dir, out, force, json, ...options }: Options): Pr
 }
 
 async function runningNode(node: Target): Promise<Source> {
-  const ask = (method: string) => askUntil(node, method, () => ({}), QUESTION_MS)
+  const ask = (method: 'genesis.get' | 'checkpoint.get') => askUntil(node, method, () => ({}), QUESTION_MS)
   const genesis = readReply(await ask('genesis.get'), genesisBytes)
   const target = readReply(await ask('checkpoint.get'), (value) => {
     return count(object(value, 'The checkpoint').height, '"height"')

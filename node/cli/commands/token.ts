@@ -5,9 +5,10 @@ import { rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { type Command, Option } from 'commander'
 import { toHex, utf8 } from '../../../src/bytes.ts'
-import type { Json } from '../../../src/json.ts'
+import type { JsonObject } from '../../../src/json.ts'
 import { array, formatInstant, object } from '../../../src/json.ts'
 import { readReply, shortText } from '../../client/replies.ts'
+import type { Params } from '../../client/rpc.ts'
 import { ask } from '../../client/rpc.ts'
 import { sha256 } from '../../crypto/openssl.ts'
 import { FILES, readTokens, writeTokens } from '../../folder/layout.ts'
@@ -156,7 +157,7 @@ async function add(name: string, options: AddOptions): Promise<void> {
     ...(expires !== undefined && { expires: formatInstant(expires) }),
     ...(mixedBatches && { mixedBatches }),
     ...(share !== undefined && { shared: 'issued' }),
-  } as unknown as Record<string, Json>
+  } as NewToken
   const [record] = tokensFromJson([given])
   if (share === undefined) await store(given, options)
   else await storeAndShare(given, share, options)
@@ -174,13 +175,15 @@ async function add(name: string, options: AddOptions): Promise<void> {
   }
 }
 
-async function store(given: Record<string, Json>, options: Options): Promise<void> {
+type NewToken = Params<'token.add'> & JsonObject
+
+async function store(given: NewToken, options: Options): Promise<void> {
   if (options.dir === undefined) await ask(options, 'token.add', given)
   else await changeTokens(options.dir, (records) => addToken(records, tokensFromJson([given])[0]!))
 }
 
 /** Leaves neither a token without its file, nor a file without its token. */
-async function storeAndShare(given: Record<string, Json>, path: string, options: Options): Promise<void> {
+async function storeAndShare(given: NewToken, path: string, options: Options): Promise<void> {
   const draft = `${path}.${process.pid}`
   const refuse = (cause: unknown) => {
     throw new OperationError('file', `${path} could not be written: ${reasonOf(cause)}.`, { path }, { cause })
@@ -204,7 +207,7 @@ async function accept(paths: readonly string[], options: Options): Promise<void>
     }
     records.push({ ...record!, shared: 'accepted' })
   }
-  for (const record of records) await store(record as unknown as Record<string, Json>, options)
+  for (const record of records) await store(record as NewToken, options)
   const tokens = records.map(viewOf)
   if (options.json) printJson({ tokens })
   else if (options.dir === undefined) printText(`${placeOf(options)} now takes:\n\n${tokenTable(tokens)}`)

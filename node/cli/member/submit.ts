@@ -100,7 +100,7 @@ export async function submitSigned(
   present: MembersToSign,
   endMs: number,
 ): Promise<Submission> {
-  const params = (timeoutMs: number) => ({ entry: envelopeJson(entry), wait: 'final', timeoutMs })
+  const params = (timeoutMs: number) => ({ entry: envelopeJson(entry), wait: 'final', timeoutMs }) as const
   const first = await askUntil(target, 'entry.submit', params, endMs - performance.now())
     .catch((error: unknown) => recordedBefore(target, entry, error))
     .then((reply) => readReply(reply, submission))

@@ -65,6 +65,7 @@ export function completenessMethods({ prover, closer, rows }: Completeness): rea
         next: Optional(Type.Integer({ ...Index, description: 'Absent on the last page' })),
       }),
       needs: 'read-all',
+      isIdempotent: true,
       errors: ['malformed', 'unavailable'],
       reads: true,
       handle(params, { onRead }) {
@@ -93,6 +94,7 @@ export function completenessMethods({ prover, closer, rows }: Completeness): rea
         waitMs: Optional(Type.Integer({ minimum: 0, description: 'Time until a request can end the epoch' })),
       }),
       needs: 'read-all',
+      isIdempotent: true,
       errors: ['unavailable'],
       waits: true,
       handle: ({ until, timeoutMs = WAIT_MS_DEFAULT }) =>

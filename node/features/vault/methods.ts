@@ -57,6 +57,7 @@ export function vaultMethods(
       result: RulesView,
       // Senders who sign themselves have no token.
       needs: 'nothing',
+      isIdempotent: true,
       errors: ['not-final'],
       reads: true,
       async handle({ since, known }) {

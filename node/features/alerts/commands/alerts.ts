@@ -1,7 +1,7 @@
 /** `qat alerts`: what needs somebody's attention, and the rules for it. */
 
 import type { Command } from 'commander'
-import { array, type Json, object } from '../../../../src/json.ts'
+import { array, type Json, type JsonObject, object } from '../../../../src/json.ts'
 import { INDEX_MAX } from '../../../../src/limits.ts'
 import { EXIT } from '../../../cli/exit.ts'
 import { type RpcOptions, rpcOption, tokenOption } from '../../../cli/options.ts'
@@ -112,7 +112,8 @@ export function addAlertsCommand(program: Command): void {
           : await ask(
               options,
               'alerts.setRules',
-              { rules: await readJsonInput(set, RULES_BYTES_MAX) },
+              // The node says what is wrong with the rules.
+              { rules: (await readJsonInput(set, RULES_BYTES_MAX)) as JsonObject },
               RECORD_MS,
             )
       const rules = readReply(reply, rulesOf)

@@ -1,9 +1,11 @@
 /** `qat qkd`: how the links of a node are keyed, and what can be done to simulated fibres. */
+
 import { type Command, InvalidArgumentError } from 'commander'
 import { array, count, type Json, object } from '../../../../src/json.ts'
 import { type RpcOptions, rpcOption, tokenOption } from '../../../cli/options.ts'
 import { printJson, printText } from '../../../cli/output.ts'
 import { readReply, shortText } from '../../../client/replies.ts'
+import type { Params } from '../../../client/rpc.ts'
 import { ask } from '../../../client/rpc.ts'
 import { printable, table } from '../../../platform/text.ts'
 
@@ -67,7 +69,11 @@ async function status(options: Options): Promise<void> {
   else printText(text)
 }
 
-async function disturb(options: Options, link: string, change: Record<string, Json>): Promise<void> {
+async function disturb(
+  options: Options,
+  link: string,
+  change: Omit<Params<'qkd.disturb'>, 'link'>,
+): Promise<void> {
   const reply = await ask(options, 'qkd.disturb', { link, ...change })
   if (options.json) printJson(reply)
   else printText(`${link}: done. "qat qkd status" shows it after the current key block.`)

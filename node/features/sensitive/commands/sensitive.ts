@@ -1,10 +1,12 @@
 /** `qat privacy sensitive`: entries whose readers the ledger records. */
+
 import type { Command } from 'commander'
 import { array, type Json, object } from '../../../../src/json.ts'
 import { INDEX_MAX } from '../../../../src/limits.ts'
 import { type RpcOptions, rpcOption, tokenOption } from '../../../cli/options.ts'
 import { printJson, printText } from '../../../cli/output.ts'
 import { readReply, shortText } from '../../../client/replies.ts'
+import type { Params } from '../../../client/rpc.ts'
 import { ask } from '../../../client/rpc.ts'
 import { printable, table } from '../../../platform/text.ts'
 
@@ -37,21 +39,25 @@ export function addSensitiveCommand(program: Command): void {
       .addOption(tokenOption())
       .addHelpText('after', EXAMPLES)
   subcommand('show', 'show the mark of an entry, and who has read it since').action(
-    async (id: string, _options, command: Command) => run('get', { id }, command),
+    async (id: string, _options, command: Command) => run('sensitive.get', { id }, command),
   )
   subcommand('mark', 'mark an entry, so that reads of it are recorded')
     .requiredOption('--reason <text>', 'why it is sensitive; every reader of the entry sees it')
     .action(async (id: string, { reason }: { reason: string }, command: Command) =>
-      run('mark', { id, reason }, command),
+      run('sensitive.mark', { id, reason }, command),
     )
   subcommand('unmark', 'remove the mark').action(async (id: string, _options, command: Command) =>
-    run('unmark', { id }, command),
+    run('sensitive.unmark', { id }, command),
   )
 }
 
-async function run(step: 'get' | 'mark' | 'unmark', params: Record<string, Json>, command: Command) {
+async function run<Name extends 'sensitive.get' | 'sensitive.mark' | 'sensitive.unmark'>(
+  method: Name,
+  params: Params<Name>,
+  command: Command,
+): Promise<void> {
   const options = command.optsWithGlobals<RpcOptions>()
-  const reply = await ask(options, `sensitive.${step}`, params, step === 'get' ? undefined : RECORD_MS)
+  const reply = await ask(options, method, params, method === 'sensitive.get' ? undefined : RECORD_MS)
   if (options.json) printJson(reply)
   else printText(readReply(reply, sensitiveText))
 }

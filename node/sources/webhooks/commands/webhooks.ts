@@ -1,6 +1,7 @@
 /** `qat source webhooks`: the deliveries on a node that the ledger refuses. */
+
 import type { Command } from 'commander'
-import { array, count, type Json, type JsonObject, object } from '../../../../src/json.ts'
+import { array, count, type Json, object } from '../../../../src/json.ts'
 import { INDEX_MAX } from '../../../../src/limits.ts'
 import { RpcError } from '../../../api/errors.ts'
 import { refusedTable } from '../../../cli/commands/spool/status.ts'
@@ -8,6 +9,7 @@ import { confirm } from '../../../cli/confirm.ts'
 import { type RpcOptions, rpcOption, tokenOption } from '../../../cli/options.ts'
 import { printJson, printText } from '../../../cli/output.ts'
 import { readReply, shortText } from '../../../client/replies.ts'
+import type { Params } from '../../../client/rpc.ts'
 import { ask } from '../../../client/rpc.ts'
 import { OperationError } from '../../../platform/operation-error.ts'
 import { counted } from '../../../platform/text.ts'
@@ -66,7 +68,11 @@ async function discard(options: RpcOptions): Promise<void> {
   else printText(`${counted(discarded, 'delivery', 'deliveries')} removed`)
 }
 
-async function askHooks(options: RpcOptions, method: string, params: JsonObject = {}): Promise<Json> {
+async function askHooks<Name extends 'webhooks.status' | 'webhooks.discard'>(
+  options: RpcOptions,
+  method: Name,
+  params?: Params<Name>,
+): Promise<Json> {
   try {
     return await ask(options, method, params)
   } catch (error) {

@@ -6,16 +6,18 @@ import {
   type IndexedLeaf,
 } from '../../../../src/light/collect-proof-set.ts'
 import { type CompleteFile, encodeCompleteFile } from '../../../../src/light/complete-file.ts'
-import { type NodeCall, withPolicyHistory } from '../../../../src/light/policy-history.ts'
+import { withPolicyHistory } from '../../../../src/light/policy-history.ts'
 import { type ProofPageData, withProofs } from '../../../../src/light/proof-page.ts'
 import { proofSetOf } from '../../../../src/light/proof-set.ts'
 import type { EntryView } from '../../../api/results.ts'
+import type { Call } from '../../../client/complete-epochs.ts'
 import { call } from './rpc.ts'
 
 const readSet = (bytes: Uint8Array) => JSON.parse(new TextDecoder().decode(bytes)) as JsonObject
 const emptyPage = async () => (await fetch('/verify')).text()
 
-export const untypedCall = call as NodeCall
+/** For code that decodes and verifies the results itself. */
+export const untypedCall = call as Call
 const filled = async (page: string, data: ProofPageData) =>
   withProofs(page, await withPolicyHistory(data, untypedCall))
 
