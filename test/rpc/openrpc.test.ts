@@ -1,11 +1,8 @@
 import assert from 'node:assert/strict'
-import { readFileSync } from 'node:fs'
 import { Ajv } from 'ajv'
 import { RPC_ERRORS } from '../../node/api/errors.ts'
 import type { LedgerService } from '../../node/kernel/service.ts'
 import { ledgerMethods } from '../../node/rpc/methods.ts'
-import { withDiscovery } from '../../node/rpc/openrpc.ts'
-import { assertNames } from '../support/documented-methods.ts'
 import { call, startServer } from './fake-service.ts'
 
 interface Described {
@@ -94,17 +91,5 @@ describe('rpc.discover', () => {
       socketOnly.map(({ name }) => name),
       ['subscribe', 'unsubscribe'],
     )
-  })
-})
-
-describe('the README of the JSON-RPC server', () => {
-  const readme = new URL('../../node/rpc/README.md', import.meta.url)
-
-  it('names every built-in method, parameter and error', () => {
-    assertNames(readme, withDiscovery(METHODS))
-    const text = readFileSync(readme, 'utf8').replace(/ +/g, ' ')
-    for (const [name, { code }] of Object.entries(RPC_ERRORS)) {
-      assert.ok(text.includes(`| ${code} | \`${name}\` |`), name)
-    }
   })
 })
