@@ -3,8 +3,7 @@
 import type { Json, JsonObject } from '../../src/json.ts'
 import { WAIT_MS_DEFAULT, WAIT_MS_MAX } from '../api/limits.ts'
 import type { RpcOptions } from './reader-types.ts'
-import type { MethodName, Params } from './rpc.ts'
-import { ask, QUESTION_MS, type Target } from './rpc.ts'
+import { ask, type MethodName, type Params, QUESTION_MS, type Target } from './rpc.ts'
 import { targetOf } from './session.ts'
 
 export function call(

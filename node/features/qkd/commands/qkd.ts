@@ -5,8 +5,7 @@ import { array, count, type Json, object } from '../../../../src/json.ts'
 import { type RpcOptions, rpcOption, tokenOption } from '../../../cli/options.ts'
 import { printJson, printText } from '../../../cli/output.ts'
 import { readReply, shortText } from '../../../client/replies.ts'
-import type { Params } from '../../../client/rpc.ts'
-import { ask } from '../../../client/rpc.ts'
+import { ask, type Params } from '../../../client/rpc.ts'
 import { printable, table } from '../../../platform/text.ts'
 
 interface Options extends RpcOptions {

@@ -6,8 +6,7 @@ import { INDEX_MAX } from '../../../../src/limits.ts'
 import { type RpcOptions, rpcOption, tokenOption } from '../../../cli/options.ts'
 import { printJson, printText } from '../../../cli/output.ts'
 import { readReply, shortText } from '../../../client/replies.ts'
-import type { Params } from '../../../client/rpc.ts'
-import { ask } from '../../../client/rpc.ts'
+import { ask, type Params } from '../../../client/rpc.ts'
 import { printable, table } from '../../../platform/text.ts'
 
 const EXAMPLES = `
