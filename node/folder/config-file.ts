@@ -92,7 +92,7 @@ export const NodeSettings = Type.Object(
         {
           maxItems: VALIDATORS_MAX,
           description:
-            'Peer addresses, for when those in genesis are outdated. Membership is still decided by the ledger alone',
+            'Peer addresses, for when those in the ledger are outdated. The node tries both. Membership is still decided by the ledger alone',
         },
       ),
     ),

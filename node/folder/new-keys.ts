@@ -65,6 +65,9 @@ export function pendingRecords(dir: string): string[] {
 export const FURTHER_OPTIONS =
   'Name a running node with --rpc. If several admins must sign, give --out FILE instead of --admin-key.'
 
+export const WITHOUT_ADMINS =
+  'If too few admin keys are left, see "An admin key is lost" in docs/operations/recovery.md.'
+
 /**
  * Commands that put the new keys in force: on the node's machine (`here`), and on an admin's machine that has a copy of
  * the record (`elsewhere`).
@@ -87,7 +90,7 @@ export function keyRingOf(dir: string, passphrase?: string): KeyRing {
     prepare: async (spent, record) => {
       await prepareNewKeys(dir, record ?? (await foundingRecord(dir)), passphrase, spent)
       const { here, elsewhere } = commandsFor(dir)
-      return `Next, with an admin's key: ${here} (or, on the admin's machine, with a copy of that file: ${elsewhere}). ${FURTHER_OPTIONS}`
+      return `Next, with an admin's key: ${here} (or, on the admin's machine, with a copy of that file: ${elsewhere}). ${FURTHER_OPTIONS} ${WITHOUT_ADMINS}`
     },
     nodeSigner: (key) => nodeSignerOf(dir, key, passphrase),
     holds: async (record) => (await keyFilesOf(dir, record, passphrase)) !== undefined,

@@ -10,7 +10,9 @@ import type { NodeMember } from '../../src/ledger/member.ts'
 import type { Membership } from '../../src/ledger/membership.ts'
 import { gatewayName } from '../api/own-event.ts'
 import type { PeerRecord } from '../net/network.ts'
+import { ONLINE_MS } from './gossip/announcements.ts'
 import type { Lifecycle } from './lifecycle.ts'
+import { lostQuorumNote } from './membership/lost-quorum.ts'
 import { NothingBeyond } from './membership/nothing-beyond.ts'
 import { type KeyRing, nameSpentKeys, Recovery } from './membership/recovery.ts'
 import { isIndispensable, type Signed } from './membership/resumption.ts'
@@ -28,7 +30,7 @@ export interface MembershipWatchPorts
   readonly keyRing: KeyRing
   /** Whether this node opens its links with keys that it has for later. */
   readonly isLinkNew?: boolean
-  /** Addresses of other nodes, for a node whose own chain does not name the present ones. */
+  /** The setting `peers`: where other nodes are, if this node's chain does not say so. */
   readonly hints?: readonly PeerRecord[]
   /** The membership does not have this node any more, or has it with other keys. The process must stop. */
   readonly onOut: (why: 'removed' | 'keys-replaced') => void
@@ -37,7 +39,8 @@ export interface MembershipWatchPorts
 const NO_QUORUM =
   'The other validators are too few to admit new keys of this node. Stop it, and run ' +
   '"qat node restore --force" with the newest backup, or with one that "qat node backup" makes from ' +
-  'another node. It then continues with its keys.'
+  'another node. It then continues with its keys. If the ledger has no other node, see docs/operations/recovery.md first: ' +
+  'its archive may be newer than the backup.'
 
 export class MembershipWatch {
   readonly #ports: MembershipWatchPorts
@@ -58,13 +61,21 @@ export class MembershipWatch {
   /** What the operator has to do if the store has forgotten signatures of this node. */
   get recoveryNote(): string | undefined {
     if (!this.#recovery) return undefined
-    const { store, name } = this.#ports
-    return (
-      this.#lifecycle.replica.resumptionNote ??
-      (isIndispensable(store.members.newest, name)
-        ? `${this.#recovery.cause} ${NO_QUORUM}`
-        : this.#recovery.note)
-    )
+    const { resumptionNote } = this.#lifecycle.replica
+    const instead = this.#withoutNewKeys
+    return resumptionNote ?? (instead ? `${this.#recovery.cause} ${instead}` : this.#recovery.note)
+  }
+
+  /** What to do if new keys cannot be admitted. A node without peers cannot tell whether the others lack a quorum. */
+  get #withoutNewKeys(): string | undefined {
+    const { store, name, network } = this.#ports
+    const { replica } = this.#lifecycle
+    if (isIndispensable(store.members.newest, name)) return NO_QUORUM
+    if (!replica.stall.isStalled || replica.leader !== undefined) return undefined
+    const active = replica
+      .announcements()
+      .flatMap(({ said, ageMs }) => (ageMs < ONLINE_MS ? [said.name] : []))
+    return network.peers().length > 0 ? lostQuorumNote(store.members.newest, name, active) : undefined
   }
 
   /** What this node is under `membership`, with the keys that it runs with. */
@@ -79,16 +90,24 @@ export class MembershipWatch {
     const { keyRing, logger } = this.#ports
     const { recovering } = replica
     this.#recovery = recovering && new Recovery(recovering, keyRing, logger)
-    if (replica.resumptionNote === undefined) await this.#recovery?.prepare(this.#record)
+    if (replica.resumptionNote === undefined) await this.#prepareKeys()
     else logger.warn({ why: recovering?.why }, replica.resumptionNote)
     this.#setPeers(replica.membership)
+  }
+
+  async #prepareKeys(): Promise<void> {
+    const { store, name } = this.#ports
+    await this.#recovery?.prepare(
+      this.#record,
+      isIndispensable(store.members.newest, name) ? NO_QUORUM : undefined,
+    )
   }
 
   /** A change of membership was applied or certified. */
   changed(membership: Membership): void {
     this.#setPeers(membership)
     const needsKeys = !this.#isOut && this.#lifecycle.replica.resumptionNote === undefined
-    if (needsKeys) void this.#recovery?.prepare(this.#record)
+    if (needsKeys) void this.#prepareKeys()
     const isOutside = this.standingIn(membership) === 'outside'
     if (isOutside !== (this.#lifecycle.replica.standing === 'outside')) this.#lifecycle.replace()
     else void this.#followGateway(membership)
@@ -189,10 +208,15 @@ export class MembershipWatch {
   #setPeers(membership: Membership): void {
     const { store, network, hints = [] } = this.#ports
     const { newest } = store.members
-    const known = [...membership.nodeByName.values(), ...newest.nodeByName.values()]
-    // An empty store knows the members of genesis, and they may have other keys by now.
-    const needsHints = this.standingIn(membership) === 'outside' || this.#recovery !== undefined
-    const nodes = needsHints ? [...hints, ...known] : known
+    const known = [...membership.nodeByName.values(), ...newest.nodeByName.values()].map((record) => {
+      const hinted = hints.flatMap(({ name, addresses }) => (name === record.name ? addresses : []))
+      return { ...record, addresses: [...new Set([...hinted, ...record.addresses])] }
+    })
+    // An empty store knows the members of genesis, and they may have other keys by now. Otherwise only members may connect.
+    const mayLag = this.standingIn(membership) === 'outside' || this.#recovery !== undefined
+    const isKnown = (hint: PeerRecord) =>
+      known.some(({ name, peerId }) => name === hint.name && peerId === hint.peerId)
+    const nodes = [...hints.filter((hint) => mayLag && !isKnown(hint)), ...known]
     network.setPeers({ nodes: distinct(nodes), former: newest.former })
   }
 }

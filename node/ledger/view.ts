@@ -16,6 +16,7 @@ import { VERSION } from '../platform/version.ts'
 import type { LedgerStore } from '../store/ledger-store.ts'
 import type { FinalLeaves } from './epochs/final-leaves.ts'
 import type { EvidenceCollector } from './evidence/evidence.ts'
+import { ONLINE_MS } from './gossip/announcements.ts'
 import type { Pool } from './intake/pool.ts'
 import type { Lifecycle } from './lifecycle.ts'
 import { gatewayNote } from './membership/gateway-note.ts'
@@ -24,9 +25,6 @@ import type { MembershipWatch } from './membership-watch.ts'
 import { readinessOf } from './readiness.ts'
 import type { LedgerReader } from './reading/reader.ts'
 import type { Replica } from './replica/replica.ts'
-
-/** A node counts as online if its last announcement is not older than this. */
-const ONLINE_MS = 6_000
 
 export interface ViewPorts {
   readonly name: string

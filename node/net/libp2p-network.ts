@@ -116,6 +116,8 @@ export class Libp2pNetwork implements Network {
   readonly #senders = new Map<string, FrameSender>()
   /** What the members have said in the newest identify exchange, by PeerId. */
   readonly #releases = new Map<string, Release | undefined>()
+  /** By PeerId: how many dials have failed, which selects the next address. */
+  readonly #failedDials = new Map<string, number>()
   readonly #incompatible: IncompatiblePeers
   #stopUpkeep = () => {}
 
@@ -303,7 +305,11 @@ export class Libp2pNetwork implements Network {
     for (const { name, targets, id } of due.flatMap((each) => book.nodesOf(each))) {
       // A second link would take another QKD key.
       if (targets.length === 0 || qkdNoise.isOpening(id.toString())) continue
-      host.dial(targets, { signal: AbortSignal.timeout(DIAL_TIMEOUT_MS) }).catch((error) => {
+      // One address at a time, because one that never responds would use up the time of all.
+      const failed = this.#failedDials.get(id.toString()) ?? 0
+      const target = targets[failed % targets.length]!
+      host.dial(target, { signal: AbortSignal.timeout(DIAL_TIMEOUT_MS) }).catch((error) => {
+        this.#failedDials.set(id.toString(), failed + 1)
         logger.debug({ peer: name, error: errorMessage(error) }, 'dialling failed; will try again')
         this.#incompatible.dialFailed(name, error)
       })

@@ -167,6 +167,28 @@ describe('a network of two members', function () {
     assert.equal(nodes[1]!.peerId, peerId)
   })
 
+  it('reaches a member at one address if the other never responds', async function () {
+    this.timeout(60_000)
+    const sockets = []
+    const mute = createServer((socket) => sockets.push(socket.on('error', () => {})))
+    await once(mute.listen(0, '127.0.0.1'), 'listening')
+    const addresses = [`/ip4/127.0.0.1/tcp/${mute.address().port}`, ...nodes[1].addresses]
+    try {
+      bravo.setPeers({ nodes: [{ ...nodes[0], addresses: [] }, nodes[1]], former: new Map() })
+      while (sockets.length === 0) {
+        alpha.setPeers({ nodes: [nodes[0], { ...nodes[1], addresses }], former: new Map() })
+        alpha.misbehaved('bravo', 'test')
+        await until(() => alpha.peers().length === 0)
+        await until(() => alpha.peers().length === 1 && bravo.peers().length === 1)
+        addresses.reverse()
+      }
+    } finally {
+      for (const network of [alpha, bravo]) network.setPeers({ nodes, former: new Map() })
+      for (const socket of sockets) socket.destroy()
+      mute.close()
+    }
+  })
+
   const strangers = [
     { do: 'say nothing', first: [], closedMs: 4_000 },
     {

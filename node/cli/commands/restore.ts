@@ -17,6 +17,7 @@ import { commandsFor, keyRingOf, prepareNewKeys } from '../../folder/new-keys.ts
 import { foundingRecord } from '../../folder/node-record.ts'
 import { upgradeBesideStore } from '../../folder/upgrade.ts'
 import { forgetCursors } from '../../kernel/cursors.ts'
+import type { KeyRing } from '../../ledger/membership/recovery.ts'
 import { validatorsToAsk } from '../../ledger/membership/resumption.ts'
 import { reasonOf } from '../../platform/files.ts'
 import { OperationError } from '../../platform/operation-error.ts'
@@ -33,7 +34,8 @@ import { upgradeText } from '../text/upgrade.ts'
 
 interface Options extends GlobalOptions {
   readonly dir: string
-  readonly without?: readonly string[]
+  /** True if the option has no names. */
+  readonly without?: readonly string[] | true
   readonly force?: true
 }
 
@@ -54,7 +56,8 @@ The node keeps its keys with --without, and if too few other validators remain
 to admit new ones, as in a ledger of up to three. It signs again once it has
 caught up and heard from every other validator except those named. If a named
 validator is still running, or another one is Byzantine, the node may
-equivocate.
+equivocate. Give --without no name if all other validators run, but no admin can
+admit new keys.
 
 If the node's keys are encrypted, set QAT_PASSPHRASE or QAT_PASSPHRASE_FILE.
 `
@@ -65,7 +68,7 @@ export function addRestoreCommand(program: Command): void {
     .argument('<file>', 'file from "qat node backup"')
     .description("restore a node's store from a backup")
     .requiredOption('--dir <dir>', 'data directory of the node, which must be stopped')
-    .option('--without <name...>', 'keep the keys, and do not wait for these permanently lost validators')
+    .option('--without [name...]', 'keep the keys, and do not wait for these permanently lost validators')
     .option('--force', 'rename an existing store')
     .addHelpText('after', EXAMPLES)
     .action(async (file: string, _options, command: Command) =>
@@ -73,14 +76,16 @@ export function addRestoreCommand(program: Command): void {
     )
 }
 
-async function restore(file: string, { dir, without, force, json }: Options): Promise<void> {
+async function restore(file: string, { dir, force, json, ...options }: Options): Promise<void> {
+  const without = options.without === true ? [] : options.without
   for (const name of without ?? []) checkMemberName(name)
   const passphrase = await folderPassphrase(dir)
   useNativeCode()
   const { config, genesis } = await readNodeFolder(dir)
   const folder = join(dir, FILES.store)
   await refuseStore(folder, force === true)
-  const { inPlace, next } = await keyRingOf(dir, passphrase).ids()
+  const keyRing = keyRingOf(dir, passphrase)
+  const { inPlace, next } = await keyRing.ids()
   const spent = [...inPlace, ...next]
   const reader = await open(file)
   const progress = createProgress(json === true)
@@ -99,6 +104,7 @@ async function restore(file: string, { dir, without, force, json }: Options): Pr
         throw ofFile(file, cause)
       })
       refuseStrangers(store.members.newest, without ?? [], config.name)
+      await refuseOtherKeys(store.members.newest, config.name, keyRing)
       await store.promises.setRecovering(mark)
       return { done, membership: store.members.newest, upgraded: await upgradeBesideStore(dir) }
     }
@@ -136,6 +142,17 @@ function refuseStrangers({ validatorByName }: Membership, without: readonly stri
   throw new OperationError(
     'usage',
     `--without ${stranger}: name other validators of this ledger: ${others || 'it has none'}.`,
+  )
+}
+
+/** The only validator has no peer from which it could fetch a later rotation, or who could admit its present keys. */
+async function refuseOtherKeys({ validators }: Membership, name: string, keyRing: KeyRing): Promise<void> {
+  const [only, ...others] = validators
+  if (others.length > 0 || only?.name !== name || (await keyRing.holds(only))) return
+  throw new OperationError(
+    'file',
+    `The backup names other keys for ${name} than its data directory has, and no other validator could admit these. ` +
+      'Use a backup from after the rotation, or put back node.key and cosigner.key from the time of this one.',
   )
 }
 

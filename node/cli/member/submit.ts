@@ -73,7 +73,10 @@ export async function refuseStandstill(
   const why = plans.map((plan) => standstill(plan, online)).find(Boolean)
   if (why === undefined) return
   if (options.force) return printNote(`\nWarning: ${why}`)
-  throw new OperationError('would-stand-still', `${why} Start them first, or use --force.`)
+  throw new OperationError(
+    'would-stand-still',
+    `${why} Start them first, or use --force. If they run, "qat status" against each says why it takes no part.`,
+  )
 }
 
 /** A removed node stops, so it could not answer whether the change became final. */
@@ -109,7 +112,7 @@ export async function submitSigned(
     await confirmFinal(target, entry, present, endMs)
     return latest
   }
-  const message = `It is ${latest.status}, not yet final, after ${target.timeout} s. To check again: qat get ${latest.id}`
+  const message = `It is ${latest.status}, not yet final, after ${target.timeout} s. If the ledger is stalled, "qat status" says why. To check again: qat get ${latest.id}`
   throw new OperationError('timed-out', message, { ...latest })
 }
 

@@ -1,5 +1,5 @@
 /** Says what to do for a node whose store may lack some of its signatures. */
-import { commandsFor, FURTHER_OPTIONS } from '../../folder/new-keys.ts'
+import { commandsFor, FURTHER_OPTIONS, WITHOUT_ADMINS } from '../../folder/new-keys.ts'
 
 export function newKeysText(dir: string): string {
   const { here, elsewhere } = commandsFor(dir)
@@ -10,7 +10,9 @@ so its old keys must not sign again. New keys are in its directory. Next:
      or on the admin's machine, with a copy of that file:
                                 ${elsewhere}
      ${FURTHER_OPTIONS}
-The node votes and cosigns again, with the new keys, when that change is final.`
+The node votes and cosigns again, with the new keys, when that change is final.
+If too few other validators run for that, its "qat status" says what to do.
+${WITHOUT_ADMINS}`
 }
 
 /** For a node that goes on with its keys. `asked` are the validators that it must hear first. */

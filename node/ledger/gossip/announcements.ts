@@ -8,6 +8,9 @@ import type { Announcement } from '../wire/announcement.ts'
  */
 const SILENCE_MS = 6_000
 
+/** A node counts as online if its last announcement is not older than this. */
+export const ONLINE_MS = 6_000
+
 interface Heard {
   readonly said: Announcement
   /** When it came, by `Clock.elapsed`. */

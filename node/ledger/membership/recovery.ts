@@ -127,17 +127,20 @@ export class Recovery {
     return `${this.cause} So the node signs nothing more under its keys; it follows, and needs new ones. ${this.#next}`
   }
 
-  /** Prepares new keys and a record with them. Call it again when the node's record has changed. Never throws. */
-  prepare(record: NodeMember | undefined): Promise<void> {
-    return this.#queue.run(() => this.#prepare(record))
+  /**
+   * Prepares new keys and a record with them. Call it again when the node's record has changed. Never throws.
+   * @param instead what to log, if nobody could admit those keys
+   */
+  prepare(record: NodeMember | undefined, instead?: string): Promise<void> {
+    return this.#queue.run(() => this.#prepare(record, instead))
   }
 
-  async #prepare(record: NodeMember | undefined): Promise<void> {
+  async #prepare(record: NodeMember | undefined, instead: string | undefined): Promise<void> {
     try {
       const next = await this.#ring.prepare(this.#mark.keys, record)
       if (next === this.#next) return
       this.#next = next
-      this.#logger.warn({ why: this.#mark.why }, this.note)
+      this.#logger.warn({ why: this.#mark.why }, instead ? `${this.cause} ${instead}` : this.note)
     } catch (error) {
       this.#next = `They could not be made: ${errorMessage(error)}`
       this.#logger.error({ error: errorMessage(error) }, 'new keys could not be made')

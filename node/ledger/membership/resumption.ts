@@ -82,7 +82,7 @@ export class Resumption {
       missing.length === 0
         ? 'it must catch up.'
         : `it must hear from ${missing.join(', ')}. If one is gone permanently, or was restored as ` +
-          'well, restore this node with "--without NAME".'
+          'well, stop this node, and run "qat node restore" again with "--force --without NAME".'
     return `This store may have forgotten what the node has signed. Before the node signs again, ${waits}`
   }
 

@@ -79,7 +79,10 @@ export class StallDetector {
     const who = `this node reaches ${reached.length > 0 ? reached.join(', ') : 'none of the others'}`
     const away = voters.filter((voter) => voter !== name && !reached.includes(voter))
     const offline = away.length > 0 ? `, and not ${away.join(', ')}` : ''
-    const advice = count < needed ? 'Start those that are down, or repair the network.' : 'See their logs.'
+    const advice =
+      count < needed
+        ? 'Start those that are down, or repair the network. If they have moved, name their addresses under "peers" in qat.yaml.'
+        : 'Run "qat status" against each of them, and see their logs.'
     return (
       `Nobody leads, so nothing is ordered. That requires ${needed} of ${voters.length} ` +
       `validators; ${who}${offline}. ${advice}`
