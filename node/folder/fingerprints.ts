@@ -6,10 +6,11 @@
 import { hash } from 'node:crypto'
 import { type BigIntStats, globSync } from 'node:fs'
 import { readFile, stat } from 'node:fs/promises'
-import { join, sep } from 'node:path'
+import { isAbsolute, join, resolve, sep } from 'node:path'
 import { createFile, replaceFile } from '../platform/durable-file.ts'
 import { encodeState, verifyState } from '../platform/state-json.ts'
 import { FILES, FolderError } from './layout.ts'
+import { namedFiles } from './named-files.ts'
 
 const WATCHED = [
   FILES.config,
@@ -21,6 +22,9 @@ const WATCHED = [
   `${FILES.evidence}/*.json`,
 ]
 
+/** A named file may hold a password. So few digits of its hash still find corruption, but cannot confirm a guess. */
+const NAMED_DIGITS = 4
+
 export const CHANGED_UNNOTICED = 'has changed although its modification time has not'
 
 interface Fingerprint {
@@ -31,7 +35,7 @@ interface Fingerprint {
   readonly identity?: { readonly file: string; readonly dir: string }
 }
 
-/** By path within the data directory. */
+/** By path within the data directory, or by absolute path. */
 type Fingerprints = Readonly<Record<string, Fingerprint>>
 
 export interface Comparison {
@@ -46,9 +50,11 @@ export async function compareFingerprints(dir: string): Promise<Comparison> {
   const recorded = await readRecorded(dir)
   const files: Record<string, Fingerprint> = {}
   const corrupt: string[] = []
-  for (const path of globSync(WATCHED, { cwd: dir }).sort()) {
+  const watched = globSync(WATCHED, { cwd: dir })
+  for (const path of [...new Set([...watched, ...(await namedFiles(dir))])].sort()) {
+    const digits = watched.includes(path) ? undefined : NAMED_DIGITS
     // Whoever needs a file that cannot be read reports that.
-    const now = await fingerprintOf(dir, path).catch(() => undefined)
+    const now = await fingerprintOf(dir, path, digits).catch(() => undefined)
     if (!now) continue
     const before = recorded?.[path]
     const isCorrupt = before !== undefined && before.sha256 !== now.sha256 && !wasEdited(before, now)
@@ -63,7 +69,7 @@ export async function refuseCorruptFiles(dir: string): Promise<void> {
   const { corrupt } = await compareFingerprints(dir)
   const file = corrupt.find((path) => !path.startsWith(FILES.evidence + sep))
   if (file === undefined) return
-  const path = join(dir, file)
+  const path = isAbsolute(file) ? file : join(dir, file)
   const message = `${path} ${CHANGED_UNNOTICED}, so the disk may have corrupted it. Restore it from your copy. If its content is correct, run "touch" on it.`
   throw new FolderError('folder-damaged', message, { path })
 }
@@ -93,13 +99,13 @@ async function readRecorded(dir: string): Promise<Fingerprints | undefined> {
   }
 }
 
-async function fingerprintOf(dir: string, name: string): Promise<Fingerprint | undefined> {
-  const path = join(dir, name)
+async function fingerprintOf(dir: string, name: string, digits?: number): Promise<Fingerprint | undefined> {
+  const path = resolve(dir, name)
   const first = await stat(path, { bigint: true })
   // A key may be a named pipe, which must not be read here.
   if (!first.isFile()) return undefined
   const bytes = await readFile(path)
-  const sha256 = hash('sha256', bytes)
+  const sha256 = hash('sha256', bytes).slice(0, digits)
   bytes.fill(0)
   // After an edit during the read, the hash and the time may belong to different versions.
   if ((await stat(path, { bigint: true })).ctimeNs !== first.ctimeNs) return undefined

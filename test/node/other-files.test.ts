@@ -51,6 +51,28 @@ describe('the files beside the stores', () => {
     assert.deepEqual(await named(), [])
   })
 
+  it('names a corrupt file that the settings name, but no log that a source reads', async () => {
+    const files = ['h.secret', 'secrets/hec token', 'roots.txt']
+    await put(
+      'qat.yaml',
+      JSON.stringify({
+        webhooks: { hooks: [{ secrets: [{ file: 'h.secret' }] }] },
+        mirrors: { to: [`https://siem.example/?tokenFile=${encodeURIComponent(join(dir, files[1]))}`] },
+        timestamps: { authorities: [{ roots: './roots.txt' }] },
+        collector: { logs: [{ from: 'app.log' }] },
+      }),
+    )
+    for (const file of [...files, 'app.log']) await put(file, '0123456789abcdef0123')
+    await recordFingerprints(dir)
+    await flip('app.log', 5)
+    for (const file of files) {
+      await flip(file, 5)
+      assert.deepEqual(await named(), [file])
+      await assert.rejects(refuseCorruptFiles(dir), { code: 'folder-damaged', message: RegExp(file) })
+      await flip(file, 5)
+    }
+  })
+
   it('takes a file that was replaced as edited, even if its size and time were preserved', async () => {
     await put('qat.yaml', 'port: 8480')
     await recordFingerprints(dir)
