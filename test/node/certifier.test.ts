@@ -9,7 +9,7 @@ import { assembleCertificate } from '../../src/notes/certificate.ts'
 import { printCheckpoint } from '../../src/notes/checkpoint.ts'
 import { claimedTime, signCosignature } from '../../src/notes/cosignature.ts'
 import { parseNote, printNote } from '../../src/notes/note.ts'
-import { cosigner, LEDGER, signerOf, TIME } from '../ledger/fixture.ts'
+import { blockOn, cosigner, LEDGER, signerOf, TIME } from '../ledger/fixture.ts'
 import { certifying } from './certifying.ts'
 
 describe('a validator whose peers are silent', () => {
@@ -38,6 +38,32 @@ describe('a validator whose peers are silent', () => {
     certifier.startRound()
     await certifier.idle()
     assert.equal(published.length, 2)
+  })
+
+  it('makes entries final while a slow disk keeps it behind the newest certificate', async () => {
+    const [{ certifier, store }, { store: ahead }] = [
+      await certifying({}, false),
+      await certifying({}, false),
+    ]
+    const blocks = []
+    for (let i = 0; i < 3; i++) {
+      blocks.push({ block: await blockOn(ahead.state, []), entries: [] })
+      await ahead.chain.apply(blocks.slice(-1))
+      const checkpoint = { origin: LEDGER, size: ahead.tip.size, root: ahead.tip.root }
+      const sign = (seed: number, name: string) =>
+        signCosignature(signerOf('ML-DSA-44', seed), name, checkpoint, TIME / 1_000)
+      const lines = ['bob', 'cleo', 'dan'].map((name, j) => sign(21 + 2 * j, cosignerName(LEDGER, name)))
+      await certifier.receiveCertificate(
+        assembleCertificate(checkpoint, await Promise.all([sign(21, LEDGER), ...lines])),
+      )
+    }
+    await certifier.idle()
+    for (const block of blocks) {
+      await store.chain.apply([block])
+      certifier.applied()
+      await certifier.idle()
+      assert.equal(certifier.size, store.tip.size)
+    }
   })
 
   it('signs nothing after it is stopped, also in a round that has begun', async () => {
@@ -101,7 +127,7 @@ describe('a validator whose peers are silent', () => {
     assert.equal(
       stalls.note,
       'Nobody leads, so nothing is ordered. That requires 3 of 4 validators; this node reaches bob, and not cleo, dan. ' +
-        'Start those that are down, or repair the network.',
+        'Start those that are down, or repair the network. If they have moved, name their addresses under "peers" in qat.yaml.',
     )
   })
 

@@ -40,6 +40,8 @@ export interface FinalityPorts {
 /** The first `size` leaves are final, and the certificate is in the store. Sizes only grow. Must not throw. */
 export type FinalityListener = (size: number, note: string) => void
 
+const AHEAD_MAX = 16
+
 export class Finality {
   /** Called in this order when there is a newer certificate. */
   listeners: readonly FinalityListener[] = []
@@ -47,10 +49,10 @@ export class Finality {
   #note: string | undefined
   #size = 0
   /**
-   * The largest certificate of a tree that this node does not hold yet, or may not certify yet. With all its lines:
-   * some may be by members that this node does not know yet.
+   * Certificates of trees that this node does not hold yet, or may not certify yet, in ascending order. With all their lines:
+   * some may be by members that this node does not know yet. A node with a slow disk never reaches the largest one.
    */
-  #ahead: Certificate | undefined
+  #ahead: readonly Certificate[] = []
 
   private constructor(ports: FinalityPorts, note: string | undefined) {
     this.#ports = ports
@@ -156,7 +158,8 @@ export class Finality {
     }
     if (contradicts) return this.#stopAtFork(checkpoint, note)
     if (size > this.newestToSign) {
-      if (size > (this.#ahead?.checkpoint.size ?? 0)) this.#ahead = { checkpoint, note: received }
+      if (size > (this.#ahead.at(-1)?.checkpoint.size ?? 0))
+        this.#ahead = [...this.#ahead.slice(0, AHEAD_MAX - 1), { checkpoint, note: received }]
       return false
     }
     invariant(block, 'The quorum has certified a size at which no block ends.', { size, note })
@@ -169,11 +172,12 @@ export class Finality {
     return isBoundary
   }
 
-  /** The certificate that was ahead, once it may be adopted. It is verified again, by the members known now. */
+  /** The largest certificate that was ahead, and may be adopted now. It is verified again, by the members known now. */
   async takeAhead(): Promise<Certificate | undefined> {
-    const ahead = this.#ahead
-    if (!ahead || ahead.checkpoint.size > this.newestToSign) return undefined
-    this.#ahead = undefined
+    const at = this.#ahead.findLastIndex(({ checkpoint }) => checkpoint.size <= this.newestToSign)
+    const ahead = this.#ahead[at]
+    if (!ahead) return undefined
+    this.#ahead = this.#ahead.slice(at + 1)
     try {
       return await this.verify(ahead.note)
     } catch (error) {
