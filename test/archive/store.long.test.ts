@@ -111,7 +111,9 @@ describe('a store with an archive', function () {
   const settled = () =>
     until(async () => {
       const { stale, lost, state, catalog } = store.archive
-      return stale.size + lost.size + (await catalog.obsolete()).length === 0 && state.freed === state.next
+      if (stale.size + lost.size + (await catalog.obsolete()).length > 0) return false
+      // The segment with the retention decision has the newest block, which stays local.
+      return state.freed === state.next || (await catalog.find(state.freed)).name.last === store.tip.height
     })
   /** The peer has no archive, and has pruned the same entries. */
   const assertLikePeer = async () => {
@@ -355,7 +357,7 @@ describe('a store with an archive', function () {
     await settled()
     await reopen()
     await assertLikePeer()
-    assert.deepEqual((await local()).slice(0, 3), [0, CHANGE_AT, store.archive.state.next])
+    assert.deepEqual((await local()).slice(0, 3), [0, CHANGE_AT, store.archive.state.freed])
     assert.equal((await segments()).length, store.archive.state.segments)
     await store.pruning.compact(1, 20)
     for (const height of [1, 2, CHANGE_AT, 20]) assert.equal(await hasEntryOf(height), false)
@@ -428,7 +430,8 @@ describe('a store with an archive', function () {
     await settled()
     await reopen()
     await assertLikePeer()
-    assert.deepEqual(await segments(), [first, ...others])
+    // One more has the retention decision.
+    assert.deepEqual((await segments()).slice(0, -1), [first, ...others])
   })
 
   it('loses nothing, and leaves nothing over, after a crash at any write', async () => {
@@ -545,7 +548,9 @@ describe('a store with an archive', function () {
     keep({ segmentBytes: 200_000 })
     await until(() => store.archive.state.next > 20)
     await settled()
-    assert.deepEqual(written, [segmentPath((await segments())[0])])
+    // The last one is new, and has the retention decision.
+    const names = await segments()
+    assert.deepEqual(written, [names[0], names.at(-1)].map(segmentPath))
     assert.equal((await segments()).length, store.archive.state.segments)
     await assertLikePeer()
   })

@@ -71,8 +71,8 @@ describe('an import from an archive', function () {
     return { address, files }
   }
   const emptyStore = (kv = memoryKv()) => LedgerStore.open(kv, chain.genesis, { fresh: true })
-  const run = async (store, { address }, sources = []) => {
-    const ports = { name: 'new', store, suite: opensslSuite, sources: () => sources, clock }
+  const run = async (store, { address }, sources = [], name = 'new') => {
+    const ports = { name, store, suite: opensslSuite, sources: () => sources, clock }
     await new ArchiveImport(ports, await openArchive(address, store), new AbortController().signal).run()
   }
   /** Returns the height that the store has reached. */
@@ -186,6 +186,8 @@ describe('an import from an archive', function () {
     }
     const archive = await archiveOf({ swap: (block) => hide(hide(block, CHANGE_AT, 3), 7, 0) })
     assert.equal(await refused(archive, /Block 4 has tombstones/), 2)
+    // The only validator has nobody to ask, but needs the decision all the same.
+    await assert.rejects(run(await emptyStore(), archive, [], 'ada'), /archive has no retention decision/)
 
     const decided = await withRetention(chain)
     let pruned: LedgerStore

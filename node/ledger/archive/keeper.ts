@@ -18,6 +18,7 @@ import { Archiver, type ArchiverOptions, Upkeep } from '../../store/transfer/api
 import type { BlockRepairPorts } from '../scrub/block-repairs.ts'
 import { LostSegments } from './lost-segments.ts'
 import { archiveMeters } from './meters.ts'
+import { RescueBlocks } from './rescue-blocks.ts'
 
 /** A part of it is the bucket's own text. */
 const PROBLEM_LENGTH_MAX = 1_000
@@ -42,6 +43,7 @@ export class ArchiveKeeper {
   readonly #throttle: Throttle
   readonly #archiver: Archiver
   readonly #upkeep: Upkeep
+  readonly #rescue: RescueBlocks
   readonly #lost: LostSegments
   readonly #backoff = new Backoff(RETRY_MS)
   /** When these tasks are due next. */
@@ -69,6 +71,7 @@ export class ArchiveKeeper {
     const upkeep = new Upkeep(archive, store.chain, paced)
     this.#archiver = archiver
     this.#upkeep = upkeep
+    this.#rescue = new RescueBlocks(store, archive, archiver)
     const onRestored = () => void this.#restored++
     this.#lost = new LostSegments({ ...given, archiver, upkeep, onRestored }, signal)
     archiveMeters(ports.meters, archive, () => this.status)
@@ -128,11 +131,12 @@ export class ArchiveKeeper {
     const archiver = this.#archiver
     // Each returns whether it has more to do.
     const tasks: readonly (() => Promise<boolean>)[] = [
-      () => archiver.freeNext(),
+      async () => archiver.freeNext(await archiver.finalHeight()),
       () => this.#readAgain(),
       () => this.#survey(),
       () => this.#lost.step(),
-      () => this.#repackStale(),
+      // The retention decision first, so that the archive can justify its tombstones.
+      async () => (await this.#rescue.step()) || this.#repackStale(),
       async () => archiver.packNext(await archiver.finalHeight()),
       () => this.#removeObsolete(),
       () => this.#verify(),

@@ -88,12 +88,13 @@ export class Archiver {
   /**
    * Archives the next segment. Returns false if there are too few blocks for one.
    * @param end the first height that must stay out. A node reads its newest final block when it starts.
+   * @param mayBeShort whether fewer blocks are enough
    */
-  async packNext(end: number): Promise<boolean> {
+  async packNext(end: number, mayBeShort = false): Promise<boolean> {
     const [archive, { paced }] = [this.#archive, this.#options]
     const first = archive.state.next
     const leftover = (await this.#listLeftovers()).get(first)
-    const last = await this.#lastOfFullRun(end, leftover)
+    const last = (await this.#lastOfFullRun(end, leftover)) ?? (mayBeShort && !leftover ? end - 1 : undefined)
     if (last === undefined) return false
     await this.claim()
     const bucket = await archive.bucket()
@@ -137,8 +138,11 @@ export class Archiver {
     })
   }
 
-  /** Frees the local copies of the oldest segment that has them. Returns false if they must stay. */
-  async freeNext(): Promise<boolean> {
+  /**
+   * Frees the local copies of the oldest segment that has them. Returns false if they must stay.
+   * @param end the first height that must stay local
+   */
+  async freeNext(end = Number.POSITIVE_INFINITY): Promise<boolean> {
     const [archive, { chain, indexes }] = [this.#archive, this.#store]
     const { freed, next, localBytes } = archive.state
     const justAdded = this.#justAdded
@@ -149,7 +153,7 @@ export class Archiver {
     const record = await archive.segmentAt(freed)
     const { last, hash } = record.name
     const mustStay = () => archive.stale.has(last) || archive.lost.has(last)
-    if (mustStay()) return false
+    if (last >= end || mustStay()) return false
     if (hash !== justAdded) await this.#verifyAgain(record.name, isTight)
     // After a crash, the index records that are only in memory are derived from their blocks again.
     if (indexes && indexes.durableHeight < last) await indexes.flush()

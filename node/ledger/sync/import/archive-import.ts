@@ -13,27 +13,20 @@ import { decodeLeaves } from '../../../../src/ledger/hole.ts'
 import { checkRules, RULES } from '../../../../src/ledger/rules.ts'
 import { decodeSeal } from '../../../../src/ledger/seal.ts'
 import { BLOCK_ENTRIES_MAX } from '../../../../src/limits.ts'
-import type { BlobStore } from '../../../blob/blob-store.ts'
 import { sleep } from '../../../platform/clock.ts'
-import type { SegmentName } from '../../../store/blocks/archive/api.ts'
 import type { AppliedBlock, LedgerStore } from '../../../store/ledger-store.ts'
 import { type Certified, leafHashesIn, recordsIn } from '../../../store/verify/api.ts'
 import { certifiedHeads } from './certified-heads.ts'
+import type { OpenArchive } from './open-archive.ts'
 import { type PrunedBlockPorts, PrunedBlocks } from './pruned-blocks.ts'
 import { governs, type SkimmedBlock } from './skim.ts'
 import { skimSegments } from './skimmer.ts'
+import { surveyArchive } from './survey.ts'
 
 const DISK_CHECK_MS = 2_000
 
 export interface ImportPorts extends PrunedBlockPorts {
   readonly store: LedgerStore
-}
-
-export interface OpenArchive {
-  readonly address: string
-  readonly bucket: BlobStore
-  /** The segments from the block after the store's tip on. */
-  readonly names: readonly SegmentName[]
 }
 
 export class ArchiveImport {
@@ -55,7 +48,7 @@ export class ArchiveImport {
     this.#archive = archive
     this.#signal = signal
     this.#heads = certifiedHeads(archive.bucket.with({ signal }), archive.names, store, suite)
-    this.#pruned = new PrunedBlocks(ports)
+    this.#pruned = new PrunedBlocks(ports, () => surveyArchive(store, suite, archive, signal))
     this.#state = store.state
   }
 
@@ -102,7 +95,7 @@ export class ArchiveImport {
 
   async #examine({ height, bytes }: SkimmedBlock): Promise<AppliedBlock> {
     const own = decodeBlock(bytes, true)
-    const block = own.holes ? await this.#pruned.fetch(height, own.id, this.#signal) : own
+    const block = own.holes ? await this.#pruned.confirm(own, this.#signal) : own
     const entries = block.leaves.slice(0, -1).map((_, place) => entryAt(block, place))
     if (!entries.some(governs)) return { block, entries }
     const { sealSignature, entrySignatures } = checkBlock(

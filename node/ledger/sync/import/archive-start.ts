@@ -11,8 +11,8 @@ import type { Meters } from '../../../platform/metrics.ts'
 import { OperationError } from '../../../platform/operation-error.ts'
 import { Throttle } from '../../../platform/throttle.ts'
 import { StoreError } from '../../../store/ledger-store.ts'
-import { ArchiveImport, type ImportPorts, type OpenArchive } from './archive-import.ts'
-import { openArchive } from './open-archive.ts'
+import { ArchiveImport, type ImportPorts } from './archive-import.ts'
+import { type OpenArchive, openArchive } from './open-archive.ts'
 import { verifyImported } from './verify-imported.ts'
 
 const RETRY_MS = 10_000
@@ -132,6 +132,7 @@ export class ArchiveStart {
     }
     this.#imported = store.tip.height
     this.#archive = undefined
+    if (signal.aborted || this.#problem !== undefined) return
     logger.info(
       { height: this.#imported },
       'the import has ended; the node does not read that archive any more',
@@ -141,8 +142,8 @@ export class ArchiveStart {
   #fallBack(error: unknown): void {
     this.#problem = errorMessage(error)
     this.#ports.logger.error(
-      { error: this.#problem },
-      'the archive is not usable; other nodes must provide the rest',
+      { error: this.#problem, height: this.#ports.store.tip.height },
+      'the archive is not usable above this height; only other nodes or a backup can provide the rest',
     )
   }
 

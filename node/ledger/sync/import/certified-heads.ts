@@ -5,7 +5,7 @@
 import { equalBytes } from '../../../../src/bytes.ts'
 import type { SignatureSuite } from '../../../../src/crypto/suite.ts'
 import { ProofError } from '../../../../src/errors.ts'
-import { policyOf } from '../../../../src/ledger/membership.ts'
+import { type Membership, policyOf } from '../../../../src/ledger/membership.ts'
 import { verifyCertificate } from '../../../../src/notes/certificate.ts'
 import { parseNote, printNote } from '../../../../src/notes/note.ts'
 import type { Policy } from '../../../../src/notes/policy.ts'
@@ -21,7 +21,9 @@ import type { Certified } from '../../../store/verify/api.ts'
 export async function* certifiedHeads(
   archive: BlobStore,
   names: readonly SegmentName[],
-  store: Pick<LedgerStore, 'genesis' | 'members' | 'tip' | 'tree'>,
+  store: Pick<LedgerStore, 'genesis' | 'tip' | 'tree'> & {
+    readonly members: { readonly newest: Membership }
+  },
   suite: SignatureSuite,
 ): AsyncGenerator<Certified> {
   const tree = store.tree.frontier

@@ -1,8 +1,21 @@
 /** Finds the segments from which a node can start. */
+import type { BlobStore } from '../../../blob/blob-store.ts'
 import { OperationError } from '../../../platform/operation-error.ts'
-import { chainOf, listSegments, openBucket, SegmentReader } from '../../../store/blocks/archive/api.ts'
+import {
+  chainOf,
+  listSegments,
+  openBucket,
+  type SegmentName,
+  SegmentReader,
+} from '../../../store/blocks/archive/api.ts'
 import type { LedgerStore } from '../../../store/ledger-store.ts'
-import type { OpenArchive } from './archive-import.ts'
+
+export interface OpenArchive {
+  readonly address: string
+  readonly bucket: BlobStore
+  /** The segments from the block after the store's tip on. */
+  readonly names: readonly SegmentName[]
+}
 
 /** Throws QatError if the archive cannot be read, lacks the beginning of the ledger, or is of another one. */
 export async function openArchive(
