@@ -103,10 +103,18 @@ const BY_CODE: Readonly<Record<string, RpcErrorName>> = {
 export function publicError(error: unknown): RpcError | undefined {
   if (error instanceof RpcError) return error
   if (!(error instanceof QatError)) return undefined
+  if (error.code === 'store-damaged') return corruptRead()
   const name = Object.hasOwn(BY_CODE, error.code) ? BY_CODE[error.code] : nameOfClass(error)
   if (name === undefined) return undefined
   const retry = name === 'unavailable' ? { retryAfterMs: RETRY_AFTER_MS } : {}
   return rpcError(name, error.message, { ...retry, ...error.facts, code: error.code })
+}
+
+/** The node reports the corruption itself. Its files stay private, and clients of every release retry this code. */
+function corruptRead(): RpcError {
+  const message =
+    'This node\'s copy is corrupt. Ask another node, or try again when it is repaired: "qat status" shows whether it is.'
+  return rpcError('unavailable', message, { retryAfterMs: RETRY_AFTER_MS, reason: 'store-damaged' })
 }
 
 function nameOfClass(error: QatError): RpcErrorName | undefined {

@@ -82,7 +82,7 @@ async function checkStore({ dir, findings }: FilesTask, path: string): Promise<v
     errorCode(error) === 'store-locked' ? [] : Promise.reject(error),
   )
   for (const { kind, file, what } of problems) {
-    if (kind !== 'note') findings.add('feature', join(path, file), what)
+    if (kind !== 'note') findings.add(kind === 'list' ? kind : 'feature', join(path, file), what)
   }
 }
 

@@ -138,7 +138,8 @@ export class Submissions {
       return submission
     } catch (error) {
       this.#refused(error, sender)
-      if (!(error instanceof StoreError)) throw error
+      // A repeated event is compared with the recorded one. If that is corrupt, the scrubber repairs it or stops the node.
+      if (!(error instanceof StoreError) || error.code === 'store-damaged') throw error
       lifecycle.failed(error)
       throw unavailable(error)
     }

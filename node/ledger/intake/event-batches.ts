@@ -8,6 +8,7 @@
  */
 import { keyId } from '../../../src/crypto/keys.ts'
 import type { Signer } from '../../../src/crypto/suite.ts'
+import { QatError } from '../../../src/errors.ts'
 import type { Entry } from '../../../src/ledger/entry.ts'
 import type { EventPlace } from '../../api/results.ts'
 import type { Sender } from '../../kernel/service.ts'
@@ -235,8 +236,8 @@ export class EventBatches {
       // The senders begin to wait for the entry before it leaves this node, so that they miss nothing.
       await null
       const admitting = this.#admit(entry, events)
-      // A repeated event is compared with the recorded one. If the archive has that and is down, the others need not wait.
-      const hasFault = await admitting.then(isRejection, isArchiveError)
+      // A repeated event is compared with the recorded one. If that cannot be read now, the others need not wait.
+      const hasFault = await admitting.then(isRejection, isUnreadable)
       const isSplit = events.length > 1 && hasFault
       // The events leave their seats before the senders learn the verdict on all of them.
       const sorting = isSplit ? this.#sortOut(events) : undefined
@@ -279,7 +280,7 @@ export class EventBatches {
       const judge = (event: Waiting) =>
         this.#ports
           .judge(draftEntry(event.stamped, this.#keyid))
-          .catch((error: unknown) => (isArchiveError(error) ? error : Promise.reject(error)))
+          .catch((error: unknown) => (isUnreadable(error) ? error : Promise.reject(error)))
       const verdicts = await Promise.all(events.map(judge))
       const others = events.filter((_, i) => !verdicts[i])
       for (const [i, verdict] of verdicts.entries()) {
@@ -294,6 +295,10 @@ export class EventBatches {
       for (const event of events) event.fail(error)
     }
   }
+}
+
+function isUnreadable(error: unknown): error is QatError {
+  return isArchiveError(error) || (error instanceof QatError && error.code === 'store-damaged')
 }
 
 function areOrdered(events: readonly Waiting[]): boolean {

@@ -26,7 +26,8 @@ export class StoreError extends QatError<
 
 /** The error for a record that is missing or wrong. `what` is a sentence. */
 export function corruption(what: string, facts: Record<string, unknown> = {}, cause?: unknown): StoreError {
-  const advice = 'Stop the node and run "qat node fsck" on its data directory.'
+  const advice =
+    'A running node repairs what it can. If it has stopped or does not start, run "qat node fsck" on its data directory.'
   const all = { ...facts, reason: what }
   return new StoreError('store-damaged', `${what} ${advice}`, all, cause === undefined ? {} : { cause })
 }

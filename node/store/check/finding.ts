@@ -32,6 +32,11 @@ export const MEANINGS = {
     means: 'The node could not repair this table from its parity. All records are intact.',
     mend: 'Start the node, whose next scrub computes it again. --repair does that, too.',
   },
+  list: {
+    means:
+      'This list of the files is wrong, and the files themselves agree with their manifest. No record is lost.',
+    mend: 'Start the node, which writes the list again when it stops.',
+  },
   genesis: {
     means: 'Nothing in the ledger can be verified without its first block.',
     mend: 'Copy genesis.block from another node of this ledger, then run fsck again.',

@@ -25,9 +25,10 @@ export interface FileProblem {
    * - `files`: writes may be lost without a trace.
    * - `table`: a part of a table is corrupt, and each read that depends on it fails.
    * - `index`: a file of the index is corrupt or missing. A node rebuilds it.
+   * - `list`: STOPPED is corrupt where it names tables, and the manifest confirms those.
    * - `note`: a crash explains the problem.
    */
-  readonly kind: 'files' | 'table' | 'index' | 'note'
+  readonly kind: 'files' | 'table' | 'index' | 'list' | 'note'
   readonly file: string
   readonly what: string
 }
@@ -86,7 +87,11 @@ export async function inspectFiles(
   const noted = await readIfThere(directory, DAMAGED)
   if (noted) add('files', { file: DAMAGED, what: `was left by an earlier check: ${String(noted).trim()}` })
   const list = await readIfThere(directory, STOPPED)
-  for (const problem of list ? compare(String(list), await listing(directory)) : []) add('files', problem)
+  const now = list && (await listing(directory))
+  if (list && now !== undefined && String(list) !== now) {
+    if (errsOnlyOnTables(list, now, directory)) add('list', { file: STOPPED, what: 'is corrupt' })
+    else for (const problem of compare(String(list), now)) add('files', problem)
+  }
   const manifest = await attempt('files', () => readManifest(directory))
   const logs = await logsOf(directory, manifest)
   for (const file of logs) {
@@ -157,8 +162,23 @@ async function listing(directory: string): Promise<string> {
   return lines.join('')
 }
 
+/** The list has no checksum. But the manifest has one, and it records the sizes of the tables, too. */
+function errsOnlyOnTables(list: Buffer, now: string, directory: string): boolean {
+  if (list.length !== now.length) return false
+  let tables: readonly TableInfo[]
+  try {
+    tables = readManifest(directory).tables
+  } catch {
+    return false
+  }
+  const confirmed = new Set(tables.map(({ number, bytes }) => `${fileName(number, 'ldb')} ${bytes}\n`))
+  return [...now.matchAll(/.*\n/g)].every(
+    ({ 0: line, index }) =>
+      confirmed.has(line) || list.toString('latin1', index, index + line.length) === line,
+  )
+}
+
 function compare(before: string, now: string): Omit<FileProblem, 'kind'>[] {
-  if (before === now) return []
   const sizes = (list: string) => new Map(list.split('\n').flatMap(entryOf))
   const [old, found] = [sizes(before), sizes(now)]
   const then = `when the store was closed, according to ${STOPPED}`

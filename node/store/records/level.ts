@@ -71,7 +71,7 @@ export async function openLevel(directory: string, options: LevelOptions = {}): 
         onRepaired,
       )
       onProblems?.(problems)
-      if (onProblems && problems.some(({ kind }) => kind !== 'note')) return salvage(directory)
+      if (onProblems && problems.some(forbidsWrites)) return salvage(directory)
       refuseCorrupt(directory, problems)
       await forgetStopped(directory)
     }
@@ -102,8 +102,12 @@ export async function inspectLevel(
   )
 }
 
+function forbidsWrites({ kind }: FileProblem): boolean {
+  return kind !== 'note' && kind !== 'list'
+}
+
 function refuseCorrupt(directory: string, problems: readonly FileProblem[]): void {
-  const problem = problems.find(({ kind }) => kind !== 'note')
+  const problem = problems.find(forbidsWrites)
   if (problem) throw new CorruptFile(directory, problem.file, problem.what)
 }
 
@@ -174,6 +178,11 @@ async function openVerified(
     }
   }
 
+  /** Before LevelDB closes: afterwards, the log is the only copy of the newest writes. */
+  const saveLog = async () => {
+    if (!corrupt && !failed && (await live.hasLostLog())) await flush()
+  }
+
   const write = async (batch: readonly KvWrite[], sync: boolean) => {
     const rows = new Map(batch.map(({ key, value }) => [toBinary(key), value && toBinary(value)]))
     await order.run(rows, async () => {
@@ -241,6 +250,7 @@ async function openVerified(
         isReopening = true
         try {
           await order.idle()
+          await saveLog().catch(noted)
           await level.close()
           await live.update()
           refuseCorrupt(directory, await inspectFiles(directory, 'exposed', onRepaired))
@@ -260,6 +270,7 @@ async function openVerified(
       closing ??= upkeep.run(async () => {
         clearInterval(timer)
         await order.idle()
+        await saveLog().catch(noted)
         await level.close()
         await live
           .update()

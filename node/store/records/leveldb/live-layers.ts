@@ -141,6 +141,20 @@ export class LiveLayers {
     }
   }
 
+  /** Whether the logs lack writes that are in memory: they are corrupt, missing or truncated. No write may be running. */
+  async hasLostLog(): Promise<boolean> {
+    if (this.unflushedBytes === 0) return false
+    await this.update()
+    try {
+      const logs = await logsOf(this.#directory, this.#manifest)
+      for (const file of logs) if (await verifyLog(this.#directory, file)) return true
+      return logs.every((file) => statSync(join(this.#directory, file)).size === 0)
+    } catch (error) {
+      if (error instanceof CorruptFile) return true
+      throw error
+    }
+  }
+
   /** Repairs the part of the manifest that has been read before. */
   restoreManifest(): void {
     const { onRepaired } = this.#ports
