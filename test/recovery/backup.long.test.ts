@@ -11,22 +11,19 @@ import { openStoreDirectory } from '../../node/store/open-store.ts'
 import { keyId } from '../../src/crypto/keys.ts'
 import { decodeMember, type NodeMember } from '../../src/ledger/member.ts'
 import { qat, scratch } from '../cli/run-qat.ts'
-import { event, startCluster, type TestCluster } from '../support/cluster.ts'
+import { event } from '../support/cluster.ts'
+import { startUsedLedger, type UsedLedger } from '../support/used-ledger.ts'
 
-const ENTRIES = 12
+const BLOCKS_MIN = 12
 
 describe('qat node backup, restore and fsck', function () {
-  this.timeout(120_000)
+  this.timeout(240_000)
   const { path } = scratch()
-  let cluster: TestCluster
+  let cluster: UsedLedger
   let stopped: string
 
   before(async () => {
-    cluster = await startCluster()
-    for (let i = 0; i < ENTRIES; i++) {
-      await cluster.call('alpha', 'event.submit', { event: event(), wait: 'final' })
-    }
-    await cluster.settled()
+    cluster = await startUsedLedger()
     await cluster.stop('delta')
     // If delta has led, the next leader adds a block. That must not happen during the first backup.
     await cluster.call('alpha', 'event.submit', { event: event(), wait: 'final', timeoutMs: 30_000 })
@@ -56,7 +53,7 @@ describe('qat node backup, restore and fsck', function () {
     assert.deepEqual([code, stderr], [0, ''])
     const { height, size, genesis } = json()[0]!
     const { finalSize, genesis: id } = cluster.running('alpha').status()
-    assert.deepEqual([genesis, Number(height) >= ENTRIES], [id, true])
+    assert.deepEqual([genesis, Number(height) >= BLOCKS_MIN], [id, true])
     assert.equal(size, finalSize)
     assert.deepEqual(
       (await readdir(path())).filter((name) => name.includes('partial')),
@@ -77,7 +74,7 @@ describe('qat node backup, restore and fsck', function () {
   it('backs up the folder of a stopped node, and not of a running one', async () => {
     const { code, stderr, json } = await qat(['backup', '--dir', stopped, '--out', path('offline'), '--json'])
     assert.deepEqual([code, stderr], [0, ''])
-    assert.ok(Number(json()[0]!.height) >= ENTRIES)
+    assert.ok(Number(json()[0]!.height) >= BLOCKS_MIN)
     const running = await qat(['backup', '--dir', cluster.folder('alpha'), '--out', path('x'), '--json'])
     assert.deepEqual([running.code, running.errorCode()], [1, 'store-locked'])
   })

@@ -7,13 +7,14 @@ import { openStoreDirectory } from '../../node/store/open-store.ts'
 import { keyId } from '../../src/crypto/keys.ts'
 import { memberFromJson, type NodeMember } from '../../src/ledger/member.ts'
 import { type Ended, qat } from '../cli/run-qat.ts'
-import { event, startCluster, type TestCluster, until } from '../support/cluster.ts'
+import { event, until } from '../support/cluster.ts'
+import { startUsedLedger, type UsedLedger } from '../support/used-ledger.ts'
 
 describe('a node that forgot', function () {
   this.timeout(180_000)
-  let cluster: TestCluster
+  let cluster: UsedLedger
   before(async () => {
-    cluster = await startCluster()
+    cluster = await startUsedLedger()
     await submit('bravo')
   })
   after(() => cluster?.close())
@@ -97,6 +98,7 @@ describe('a node that forgot', function () {
     assert.equal(status().role, 'recovering')
     await renewed(rotate)
     assert.equal(status().note, undefined)
+    await cluster.assertPast('alpha')
   })
 
   it('its disk once more gets keys from an admin who has nothing of the node but the record', async () => {
@@ -152,6 +154,7 @@ describe('a node that forgot', function () {
     await until(recovers)
     await renewed(rotate)
     assert.equal((await cluster.call<{ status: string }>('alpha', 'entry.get', { id })).status, 'final')
+    await cluster.assertPast('alpha')
     await cluster.stop('alpha')
     const [report] = (await qat(['fsck', folder(), '--json'])).json()
     assert.deepEqual([report!.sound, report!.recovering], [true, false])
@@ -179,6 +182,7 @@ describe('a node that forgot', function () {
     await cluster.start('alpha')
     await until(recovers)
     await renewed(rotate)
+    await cluster.assertPast('alpha')
   })
 
   const files = ['node.key', 'cosigner.key']

@@ -1,30 +1,25 @@
 /** Real nodes meet corrupt files: block files are repaired while the node serves, and fsck names all other files. */
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
-import { readdir, readFile, rm, stat, utimes, writeFile } from 'node:fs/promises'
+import { readdir, readFile, rm, stat, truncate, utimes, writeFile } from 'node:fs/promises'
 import { basename, join } from 'node:path'
 import { startNode } from '../../node/app/start.ts'
 import { createClient } from '../../node/client/transport.ts'
 import { makeObserverFolder } from '../../node/folder/observer.ts'
 import { readGenesis } from '../../src/ledger/genesis.ts'
 import { blockFilesOf } from '../store/fixture.ts'
-import {
-  envelopeJson,
-  event,
-  signedEvent,
-  startCluster,
-  type TestCluster,
-  until,
-} from '../support/cluster.ts'
+import { envelopeJson, event, signedEvent, until } from '../support/cluster.ts'
 import { Operator } from '../support/operator.ts'
+import { startUsedLedger, type UsedLedger } from '../support/used-ledger.ts'
 
 const STEP_MS = 120_000
 
 describe('a node with corrupt files', function () {
   this.timeout(2 * STEP_MS)
-  let cluster: TestCluster
+  let cluster: UsedLedger
   let operator: Operator
   const store = () => join(cluster.folder('delta'), 'store')
+  const storeStatus = async () => (await cluster.call('delta', 'cluster.status')).store
   const change = async (path: string, at: (bytes: Buffer) => number) => {
     const bytes = await readFile(path)
     bytes[at(bytes)] ^= 1
@@ -37,7 +32,7 @@ describe('a node with corrupt files', function () {
   }
 
   before(async () => {
-    cluster = await startCluster()
+    cluster = await startUsedLedger()
     operator = await Operator.at(cluster.dir, () => ({ QAT_RPC: cluster.url('delta') }))
   })
   after(() => cluster?.close())
@@ -46,23 +41,77 @@ describe('a node with corrupt files', function () {
     const ids = []
     for (let i = 0; i < 4; i++) ids.push(await submit(25_000))
     await cluster.settled()
-    const files = await blockFilesOf(store())
-    assert.equal(files.length, ids.length)
+    const { scrubbed } = await storeStatus()
     await rm(join(store(), 'blocks'), { recursive: true })
     // This read starts the repair. If the block is still in memory, the next scrub does.
     await cluster.call('delta', 'entry.get', { id: ids[1] }).catch(() => {})
     await submit(25_000)
-    await until(async () => (await blockFilesOf(store()).catch(() => [])).length === ids.length + 1, STEP_MS)
-    await until(
-      async () => (await cluster.call('delta', 'cluster.status')).store.corruptBlocks === 0,
-      STEP_MS,
-    )
+    await until(async () => {
+      const now = await storeStatus()
+      return now.scrubbed !== scrubbed && now.repairedBlocks >= ids.length && now.corruptBlocks === 0
+    }, STEP_MS)
+    await cluster.assertPast('delta')
     for (const id of ids) assert.equal((await cluster.call('delta', 'entry.get', { id })).status, 'final')
 
     await operator.untilListed(['store-corrupt'], true, STEP_MS)
-    assert.match(await operator.follow('store-corrupt', 'qat status'), /^Store +\d blocks repaired; scrub/m)
+    assert.match(await operator.follow('store-corrupt', 'qat status'), /^Store +\d+ blocks repaired; scrub/m)
     const metrics = await (await fetch(`${cluster.url('delta')}/metrics`)).text()
-    assert.match(metrics, /^qat_store_repairs_total\{kind="block".*\} [45]$/m)
+    assert.match(metrics, /^qat_store_repairs_total\{kind="block".*\} [1-9]\d*$/m)
+  })
+
+  it('tells clients to retry what needs a corrupt block, and keeps running', async () => {
+    const padding = 'y'.repeat(25_000)
+    const once = event({ data: { padding } })
+    const { id } = await cluster.call('delta', 'event.submit', { event: once, wait: 'final' })
+    // A node reads its newest block when it starts.
+    await submit(100)
+    await cluster.settled()
+    // Without peers, the block stays corrupt.
+    await Promise.all(cluster.names.map((name) => cluster.stop(name)))
+    const inEntry = Buffer.from('y'.repeat(30)).toString('base64')
+    for (const file of await readdir(join(store(), 'blocks'), { recursive: true, withFileTypes: true })) {
+      const path = join(file.parentPath, file.name)
+      if (file.isFile() && (await readFile(path)).includes(inEntry))
+        await change(path, (bytes) => bytes.indexOf(inEntry))
+    }
+    await cluster.start('delta')
+    const calls = [
+      () => cluster.call('delta', 'entry.get', { id }),
+      () => cluster.call('delta', 'event.submit', { event: { ...once, subject: 'other' }, wait: 'pending' }),
+    ]
+    for (const call of calls)
+      await assert.rejects(call(), { code: 'unavailable', message: /copy is corrupt/ })
+    await Promise.all(['alpha', 'bravo', 'charlie'].map((name) => cluster.start(name)))
+    await until(() => calls[0]().then(Boolean, () => false), STEP_MS)
+    await cluster.settled()
+  })
+
+  it('starts with its keys after its write-ahead log was corrupted while it ran', async () => {
+    for (const spoil of [(path) => change(path, () => 20), (path) => truncate(path, 0), rm]) {
+      await submit(100)
+      await spoil(
+        join(
+          store(),
+          (await readdir(store())).findLast((name) => name.endsWith('.log')),
+        ),
+      )
+      await cluster.stop('delta')
+      await cluster.start('delta')
+    }
+    await submit(100)
+    assert.match(cluster.running('delta').status().role, /^(leader|follower)$/)
+  })
+
+  it('blames no table for a changed digit in STOPPED, and starts', async () => {
+    await cluster.stop('delta')
+    const spoil = () => change(join(store(), 'STOPPED'), (bytes) => bytes.indexOf('.ldb ') + 6)
+    await spoil()
+    const { code, stdout } = await operator.shell(`qat node fsck ${cluster.folder('delta')}`)
+    assert.equal(code, 4)
+    assert.match(stdout, /Found +1 problem\n\n +- STOPPED is corrupt/)
+    await spoil()
+    await cluster.start('delta')
+    await cluster.settled()
   })
 
   it('rebuilds a corrupt index file while it takes part, and records no event twice', async () => {
@@ -71,7 +120,12 @@ describe('a node with corrupt files', function () {
     await cluster.stop('delta')
     await cluster.start('delta')
     const files = (await readdir(join(store(), 'index'))).map((name) => join(store(), 'index', name))
-    for (const path of files) await change(path, () => 10)
+    // In each page, so that the lookup meets it.
+    for (const path of files)
+      await writeFile(
+        path,
+        (await readFile(path)).map((byte, at) => (at % 4_096 === 10 ? byte ^ 1 : byte)),
+      )
     const again = await cluster.call('delta', 'event.submit', { event: once, wait: 'final' })
     assert.equal(again.index, first.index)
     await submit(100)
@@ -94,7 +148,8 @@ describe('a node with corrupt files', function () {
       membership,
       rpc: { port: 0 },
     })
-    const sources = [{ rpc: cluster.url('alpha') }]
+    // Two must confirm a tombstone.
+    const sources = ['alpha', 'bravo'].map((name) => ({ rpc: cluster.url(name) }))
     const start = () => startNode(dir, { sources, logLevel: 'silent', rpc: { openReads: true } })
     const id = await submit(25_000)
     const observer = await start()
@@ -133,6 +188,7 @@ describe('a node with corrupt files', function () {
 
   it('does not start with settings that the disk has changed, and starts after an edit', async () => {
     const path = join(cluster.folder('delta'), 'qat.yaml')
+    await writeFile(path, `# A comment.\n${await readFile(path, 'utf8')}`)
     const { atimeMs, mtimeMs } = await stat(path)
     // A whole second is not compared.
     const modified = Math.floor(mtimeMs / 1_000) + 0.5

@@ -34,19 +34,23 @@ const anchorOf = (title: string) =>
     .replace(/[^\w -]/g, '')
     .replaceAll(' ', '-')
 
+async function chapterOf(file: string | undefined, anchor: string | undefined): Promise<string> {
+  const page = file
+    ? await readFile(new URL(`../../docs/operations/${file}`, import.meta.url), 'utf8')
+    : operations
+  if (anchor === undefined) return page
+  const chapter = page.split(/^##+ /m).find((text) => anchorOf(text.split('\n')[0]!) === anchor)
+  assert.ok(chapter, `There is no chapter ${anchor}`)
+  return chapter
+}
+
 /** What the guide says about an alert: its row in a table, and the chapters to which this links. */
 export async function runbookOf(alert: string): Promise<string> {
   const row = operations.split('\n').find((line) => line.startsWith('|') && line.includes(`\`${alert}\``))
   assert.ok(row, `docs/operations/runbooks.md has no row for ${alert}`)
-  const linked = [...row.matchAll(/\]\(([\w./-]+\.md)?(?:#([\w-]+))?\)/g)].map(async ([, file, anchor]) => {
-    const page = file
-      ? await readFile(new URL(`../../docs/operations/${file}`, import.meta.url), 'utf8')
-      : operations
-    if (anchor === undefined) return page
-    const chapter = page.split(/^##+ /m).find((text) => anchorOf(text.split('\n')[0]!) === anchor)
-    assert.ok(chapter, `There is no chapter ${anchor}`)
-    return chapter
-  })
+  const linked = [...row.matchAll(/\]\(([\w./-]+\.md)?(?:#([\w-]+))?\)/g)].map(([, file, anchor]) =>
+    chapterOf(file, anchor),
+  )
   return [row, ...(await Promise.all(linked))].join('\n')
 }
 
@@ -89,10 +93,16 @@ export class Operator {
   }
 
   /** Runs a command of the alert's runbook, and returns what it prints. */
-  async follow(alert: string, line: string, { here = {}, env, code = 0 }: Reading = {}): Promise<string> {
+  async follow(alert: string, line: string, reading?: Reading): Promise<string> {
     assert.ok((await runbookOf(alert)).includes(line), `The runbook of ${alert} does not say: ${line}`)
-    const own = Object.entries(here).reduce((text, [there, value]) => text.replace(there, value), line)
-    return this.#expect(code, own, env)
+    return this.#read(line, reading)
+  }
+
+  /** Runs a command of a chapter in docs/operations, such as `recovery.md#a-disk-is-lost`, and returns what it prints. */
+  async followChapter(link: string, line: string, reading?: Reading): Promise<string> {
+    const [file, anchor] = link.split('#')
+    assert.ok((await chapterOf(file, anchor)).includes(line), `${link} does not say: ${line}`)
+    return this.#read(line, reading)
   }
 
   /** Waits until `qat alerts` lists all of these rules, or none of them any more. */
@@ -114,6 +124,11 @@ export class Operator {
   async alertOf(rule: RuleName): Promise<string> {
     const open = (await this.shell('qat alerts --json')).json()
     return String(open.find((alert) => alert.rule === rule)?.id)
+  }
+
+  #read(line: string, { here = {}, env, code = 0 }: Reading = {}): Promise<string> {
+    const own = Object.entries(here).reduce((text, [there, value]) => text.replace(there, value), line)
+    return this.#expect(code, own, env)
   }
 
   async #expect(expected: number, line: string, env?: Texts): Promise<string> {
