@@ -104,6 +104,24 @@ describe('the procedures for recovery', function () {
     await ledger.assertPast('charlie')
   })
 
+  it('admit new keys of a validator whose backup has keys from before a rotation', async () => {
+    await begin(4)
+    const keys = 'node.key cosigner.key'
+    await operator.succeed(`mkdir old && cd delta && cp ${keys} ../old`)
+    const rotate = 'qat node rotate --dir delta --admin-key admin.key'
+    await operator.succeed(rotate)
+    await until(() => !existsSync(path('delta', 'next', 'node.key')), STEP_MS)
+    await record('delta')
+    await loseDisk('delta')
+    await operator.succeed(`cd old && cp ${keys} ../delta`)
+    await backUp()
+    await operator.succeed('qat node restore ledger.qat-backup --dir delta')
+    await ledger.start('delta')
+    await operator.succeed(rotate)
+    await untilTakesPart('delta')
+    await ledger.assertPast('delta')
+  })
+
   it('move all nodes to new addresses', async () => {
     await begin(4)
     const chapter = 'recovery.md#all-nodes-have-new-addresses'
