@@ -143,9 +143,12 @@ export class BlobStore {
     await each(await this.listDeep(directory), REMOVALS_AT_ONCE, ({ path }) => this.remove(path))
   }
 
-  /** Resolves when all earlier changes are durable. */
-  flush(): Promise<void> {
-    return this.#call('', 'written', async () => this.#driver.flush?.())
+  /**
+   * Resolves when all earlier changes are durable.
+   * @param inherited a file that an earlier process has written, and may not have flushed
+   */
+  flush(inherited?: string): Promise<void> {
+    return this.#call('', 'written', async () => this.#driver.flush?.(inherited))
   }
 
   async #list(directory: string, isDeep: boolean): Promise<BlobEntry[]> {

@@ -76,10 +76,7 @@ export class Directory implements Driver {
       await rm(draft, { force: true }).catch(() => {})
       throw error
     }
-    for (let directory = dirname(path); ; directory = dirname(directory)) {
-      this.#changed.add(directory)
-      if (directory === '.') break
-    }
+    this.#noteChanged(path)
   }
 
   async remove(path: string): Promise<void> {
@@ -97,13 +94,21 @@ export class Directory implements Driver {
     return rm(join(this.prefix, directory), { recursive: true, force: true })
   }
 
-  async flush(): Promise<void> {
+  async flush(inherited?: string): Promise<void> {
+    if (inherited !== undefined) this.#noteChanged(inherited)
     for (const directory of this.#changed) await unlessAbsent(syncFolder(join(this.prefix, directory)))
     this.#changed.clear()
   }
 
   explain(error: unknown): Failure {
     return { reason: reasonOf(error), isTemporary: false }
+  }
+
+  #noteChanged(path: string): void {
+    for (let directory = dirname(path); ; directory = dirname(directory)) {
+      this.#changed.add(directory)
+      if (directory === '.') break
+    }
   }
 
   /** If this fails, the write fails, too, and says why. */

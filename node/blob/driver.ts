@@ -57,7 +57,7 @@ export interface Driver {
   /** For stores in which an empty directory would remain. */
   removeDirectory?(directory: string): Promise<void>
   /** For stores in which a completed write may not be durable yet. */
-  flush?(): Promise<void>
+  flush?(inherited?: string): Promise<void>
   /** Explains an error of one of these methods. */
   explain(error: unknown): Failure
 }

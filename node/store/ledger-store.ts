@@ -17,9 +17,9 @@ import type { ChainState } from '../../src/ledger/chain.ts'
 import { type Genesis, readGenesis } from '../../src/ledger/genesis.ts'
 import { SerialQueue } from '../platform/serial-queue.ts'
 import { DISK_RESERVE_BYTES } from './base/disk.ts'
-import { corruption, ioError } from './base/store-error.ts'
+import { corruption, ioError, StoreError } from './base/store-error.ts'
 import type { Archive } from './blocks/archive/archive.ts'
-import { Blocks, type BlockWrite } from './blocks/blocks.ts'
+import { Blocks } from './blocks/blocks.ts'
 import { AppliedChain } from './chain/applied-chain.ts'
 import { Imports } from './chain/imports.ts'
 import { LeafIndex } from './chain/leaf-index.ts'
@@ -96,31 +96,32 @@ export class StoreParts {
     const records = [...(batch.records ?? []), ...indexed.records]
     if (applied !== undefined) records.push(meta.appliedWrite(applied))
     if (pruned !== undefined) records.push(meta.prunedWrite(pruned))
-    const marks = this.archive?.noteWrites(blocks.map(({ height }) => height))
-    if (marks) records.push(...(await marks))
-    const changed = [...blocks, ...freed.map((height) => ({ height }))]
     // Pruning writes `pruned` together with a block. A later value of it must not overtake that write.
-    if (changed.length > 0 || pruned !== undefined || this.records.refusal)
-      await this.#turns.run(() => this.#writeWithBlocks(changed, records, sync))
+    if (blocks.length + freed.length > 0 || pruned !== undefined || this.records.refusal)
+      await this.#turns.run(() => this.#writeWithBlocks(batch, records, sync))
     else await this.records.write(records, sync)
     indexed.adopt()
   }
 
   async #writeWithBlocks(
-    blocks: readonly BlockWrite[],
+    { blocks = [], freed = [] }: Batch,
     others: readonly KvWrite[],
     sync: boolean,
   ): Promise<void> {
     if (this.records.refusal) throw this.records.refusal
-    const { files } = this.blocks
+    const { files, archive } = this.blocks
+    const marks = (await archive?.noteWrites(blocks.map(({ height }) => height))) ?? []
     try {
-      const { created, records, leaving } = await this.blocks.plan(blocks)
+      const { created, records, leaving } = await this.blocks.plan([
+        ...blocks,
+        ...freed.map((height) => ({ height })),
+      ])
       const creating = created.map(({ name, bytes }) => files!.create(name, bytes))
       // A failure counts only when all have ended: no file may appear after the search for orphans.
       await Promise.allSettled(creating)
       await Promise.all(creating)
       if (leaving.length > 0) await files!.noteLeaving(leaving)
-      await this.records.write([...records, ...others], sync || created.length + leaving.length > 0)
+      await this.records.write([...records, ...others, ...marks], sync || created.length + leaving.length > 0)
       if (leaving.length > 0) await files!.remove(leaving)
     } catch (error) {
       this.records.refusal = ioError(error)
@@ -130,14 +131,22 @@ export class StoreParts {
 
   /** Makes the store writable again after a failed write, which the disk has completely or not at all. */
   async reopen(): Promise<void> {
-    this.index.files?.checkAvailable()
+    // A rebuild of the index may need a block back from a peer. So it delays the reopening only of a store that takes writes.
+    await this.records.write([], false).then(
+      () => this.index.files?.checkAvailable(),
+      () => {},
+    )
     await this.#turns.run(async () => {
+      // Work in the background goes on, and must not write by what memory knew before the failure.
+      this.records.refusal ??= new StoreError('store-failed', 'The store is being reopened. Try again.')
       await this.records.reopen()
       await this.blocks.removeOrphans()
+      await this.archive?.reload()
+      await this.index.files?.amendments.load()
       this.records.refusal = undefined
     })
-    await this.archive?.reload()
     await this.index.files?.recover()
+    this.index.files?.checkAvailable()
   }
 
   async close(): Promise<void> {

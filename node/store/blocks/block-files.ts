@@ -5,7 +5,6 @@
  * A crash can leave files that nothing points to. They are in the newest shard, because all files of one batch go
  * there, or the list LEAVING names them. So a start looks at about a thousand files, however large the store is.
  */
-
 import { randomBytes } from 'node:crypto'
 import { dirname, join } from 'node:path'
 import { utf8 } from '../../../src/bytes.ts'

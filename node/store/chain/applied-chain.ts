@@ -1,5 +1,4 @@
 /** The applied blocks, the tree over their leaves, and the memberships that they define. */
-
 import { fromU64, toHex } from '../../../src/bytes.ts'
 import { invariant } from '../../../src/errors.ts'
 import type { ChainState } from '../../../src/ledger/chain.ts'
@@ -76,8 +75,9 @@ export class AppliedChain {
   /** Takes the state from the disk: at the start, and after a failed write, which may have reached the disk or not. */
   async reload(): Promise<void> {
     this.#tip = await this.#readFacts(meta.readApplied(await this.#parts.records.get(META.applied)))
-    this.#prunedTo = meta.readPruned(await this.#parts.records.get(META.pruned))
+    this.notePruned(meta.readPruned(await this.#parts.records.get(META.pruned)))
     await this.tree.reload(this.#tip.size)
+    this.#rewrites++
     this.#recent.clear()
     this.#newest = []
     this.#found = []

@@ -1,5 +1,4 @@
 /** Finds leaves: by hash, by the CloudEvent that they carry, by source, type or subject, by change of membership. */
-
 import { fromU64, u64 } from '../../../src/bytes.ts'
 import { decodeEntry, type Entry } from '../../../src/ledger/entry.ts'
 import { IN_TOTO_SOURCE } from '../../../src/ledger/event.ts'

@@ -2,7 +2,6 @@
  * Removes the content of entries from applied blocks. What proves them stays: leaf hashes, tiles, seals and certificates,
  * and the names of their events, by which the ledger still finds a repeated event.
  */
-
 import { fromU64, u64, utf8 } from '../../../src/bytes.ts'
 import { sha256 } from '../../../src/crypto/hash.ts'
 import { decodeBlock } from '../../../src/ledger/block.ts'

@@ -2,7 +2,6 @@
  * Raft's log on disk: the blocks, with the term, vote and lock that Raft writes together with them. A block is stored
  * once; applying it (applied-chain.ts) adds the records that make it findable and provable.
  */
-
 import type { Write } from '../../../consensus/driver.ts'
 import type { Certified, HardState, Block as RaftBlock } from '../../../consensus/types.ts'
 import { toHex } from '../../../src/bytes.ts'

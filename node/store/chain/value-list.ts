@@ -1,5 +1,4 @@
 /** The sources and types that the ledger has. */
-
 import { equalBytes, fromU64, fromUtf8, u64, utf8 } from '../../../src/bytes.ts'
 import { decodeEnvelope } from '../../../src/ledger/dsse.ts'
 import { decodeEntry } from '../../../src/ledger/entry.ts'

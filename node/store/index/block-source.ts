@@ -1,5 +1,4 @@
 /** Derives index records again from the applied blocks. */
-
 import { toBinary } from '../base/coding.ts'
 import { decodePaced, entriesPaced, unlessCorrupt } from '../base/paced-reads.ts'
 import { corruption } from '../base/store-error.ts'

@@ -1,5 +1,6 @@
+import { join } from 'node:path'
 import type { Paced } from '../../platform/paced.ts'
-import { IndexFile } from './index-file.ts'
+import { heightsIn, IndexFile } from './index-file.ts'
 import { merge, pack } from './pages.ts'
 import { ALL_KEYS, MemoryPart, type Part } from './part.ts'
 import type { BlockSource, Change, IndexPlace } from './ports.ts'
@@ -65,6 +66,21 @@ export class FileBuilder {
     const pages = merge([...files.map((file) => file.pages()), [pack(changes)]])
     const file = { from: files[0]!.from, to, blockHash, records: sum('records'), pages }
     return IndexFile.write(this.#place, file, signal)
+  }
+
+  /**
+   * Removes the files that failed writes and removals have left among those of `view`. A start could prefer them, and they
+   * lack the amendments since.
+   */
+  async sweep(view: { readonly parts: readonly Part[] }): Promise<void> {
+    const { disk, directory } = this.#place
+    const names = await disk.list(directory)
+    const used = view.parts.filter((part) => part instanceof IndexFile)
+    // Records from memory may be on their way to a file behind these.
+    const isAmong = (name: string) => (heightsIn(name)?.from ?? Infinity) <= (used.at(-1)?.to ?? -1)
+    for (const name of names?.filter(isAmong) ?? [])
+      if (!used.some((file) => file.name === name)) await disk.remove(join(directory, name))
+    if (names) await disk.syncDirectory(directory)
   }
 
   async remove(files: readonly IndexFile[]): Promise<void> {

@@ -11,7 +11,6 @@
  * Directory and filter are verified when the file is opened, and stay in memory. A page is verified at each read, by its
  * checksum and by the range of keys that the directory gives it.
  */
-
 import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
 import { crc32 } from 'node:zlib'

@@ -1,5 +1,4 @@
 /** The background work on the files of the index, one job at a time: rebuilding, merging, and applying amendments. */
-
 import type { Clock } from '../../platform/clock.ts'
 import { inSlices } from '../../platform/paced.ts'
 import { CorruptFile } from '../base/corrupt-file.ts'
@@ -172,6 +171,7 @@ export class IndexUpkeep {
       if (own.length > 0 && !(await this.#rewrite([file], signal, own)))
         for (const each of own) left.add(each)
     }
+    await this.#ports.builder.sweep(this.#ports.view)
     return [...left]
   }
 

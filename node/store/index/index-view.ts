@@ -1,5 +1,4 @@
 /** Finds the present version of index records. Reads throw CorruptFile if a part that may have the record is unreadable. */
-
 import type { Binary, Span } from '../base/coding.ts'
 import { type Page, pageOf, type RecordReader } from '../base/coding.ts'
 import type { Amendments } from './amendments.ts'

@@ -2,7 +2,6 @@
  * The index of an open store. The records of the newest blocks are in memory, and all others in files. Nothing here needs
  * a write-ahead log: whatever is missing or corrupt is derived from the blocks again.
  */
-
 import { join } from 'node:path'
 import { Notices } from '../../platform/notices.ts'
 import { SerialQueue } from '../../platform/serial-queue.ts'
@@ -134,10 +133,9 @@ export class LiveIndex {
     this.flush().catch((error: unknown) => this.#report({ kind: 'failed', error }))
   }
 
-  /** Call this after a failed write, which may have applied blocks or added amendments all the same. */
+  /** Call this after a failed write, which may have applied blocks all the same. */
   async recover(): Promise<void> {
     const applied = await appliedIn(this.#place)
-    await this.amendments.load()
     while (this.#newest.to < applied) await this.#blocks.extend(this.#newest, async (work) => work())
   }
 
@@ -237,5 +235,5 @@ function unavailable(problem: CorruptFile, cause: unknown = problem): StoreError
     cause === problem
       ? 'It is being rebuilt; try again later.'
       : `Its rebuild has failed: ${ioError(cause).message}`
-  return new StoreError('store-failed', `${problem.message} ${state}`, { file: problem.file })
+  return new StoreError('store-failed', `${problem.message} ${state}`, { file: problem.file }, { cause })
 }

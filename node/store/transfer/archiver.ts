@@ -4,7 +4,6 @@
  * 2. One batch adds it to the catalog, and marks the version that it replaces for deletion.
  * 3. The segment is verified again, unless that has just happened. The local copies are freed, and then the state says so.
  */
-
 import { equalBytes } from '../../../src/bytes.ts'
 import { invariant } from '../../../src/errors.ts'
 import type { Block } from '../../../src/ledger/block.ts'
@@ -23,7 +22,7 @@ import {
   type SegmentHead,
   SegmentWriter,
 } from '../blocks/archive/segment.ts'
-import { listSegments, type SegmentName } from '../blocks/archive/segment-name.ts'
+import { listSegments, type SegmentName, segmentPath } from '../blocks/archive/segment-name.ts'
 import { unlessLost, upload, verifySegment } from '../blocks/archive/transfer.ts'
 import type { LedgerStore } from '../ledger-store.ts'
 import { certificateSize } from '../records/meta.ts'
@@ -105,7 +104,7 @@ export class Archiver {
         const segment = await this.#pack(first, last)
         head = segment.head
         await upload(bucket, head.name, segment.bytes, paced)
-      }
+      } else await bucket.flush(segmentPath(head.name))
       await this.#add(head, watch, leftover?.last === last ? leftover : undefined)
       this.#justAdded = head.name.hash
     })
@@ -256,7 +255,9 @@ export class Archiver {
     const archive = this.#archive
     const { last } = head.name
     return this.#store.chain.rewriting(async () => {
-      const { segments, bytes, localBytes } = archive.state
+      const { next, segments, bytes, localBytes } = archive.state
+      // An earlier attempt has seemed to fail, and the store was reopened since.
+      if (next !== watch.first) return
       await archive.commit(
         {
           next: last + 1,

@@ -78,10 +78,11 @@ export class Archive {
     const stored = (await this.catalog.state()) ?? { ...EMPTY, address: '' }
     const { archive: address = stored.address } = this.#options
     const former = [stored.address, ...stored.former].filter((each) => each !== address && stored.next > 0)
+    // The archiver may run meanwhile. So no stale mark is ever absent, and the state never has a segment before its mark.
+    if (stored.next > 0) for (const last of await this.catalog.stale()) this.stale.set(last, 1)
     this.#state = { ...stored, address, former: former.slice(0, FORMER_MAX) }
     this.#found = undefined
-    this.stale.clear()
-    if (stored.next > 0) for (const last of await this.catalog.stale()) this.stale.set(last, 1)
+    this.#commits++
     if (this.#reads.name !== address) this.#connect()
   }
 
@@ -132,21 +133,18 @@ export class Archive {
     return this.#read(height, (record) => this.#cache.piece(record, height, place))
   }
 
-  /**
-   * The marks that must be in the batch which writes these blocks. Undefined if there are none, so that other writes keep
-   * their order, and wait for nothing. Call it within `chain.rewriting` for applied blocks.
-   */
-  noteWrites(heights: readonly number[]): Promise<KvWrite[]> | undefined {
+  /** The marks that must be in the batch which writes these blocks. Call it within `chain.rewriting` for applied ones. */
+  async noteWrites(heights: readonly number[]): Promise<KvWrite[]> {
     const { watch } = this
     if (watch && heights.some((height) => height >= watch.first && height <= watch.last))
       watch.isTouched = true
-    const archived = heights.filter((height) => height < this.#state.next)
-    if (archived.length === 0) return undefined
-    return Array.fromAsync(archived, async (height) => {
+    const writes: KvWrite[] = []
+    for (const height of heights.filter((each) => each < this.#state.next)) {
       const { last } = (await this.segmentAt(height)).name
       this.stale.set(last, (this.stale.get(last) ?? 0) + 1)
-      return staleWrite(last, true)
-    })
+      writes.push(staleWrite(last, true))
+    }
+    return writes
   }
 
   /** Writes records and a new state in one batch, which is on the disk when the promise resolves. One caller at a time. */
