@@ -1,8 +1,4 @@
 /** `fsck` as a library: checks a store directory, first its files and then its records, and rebuilds it on request. */
-
-import type { SignatureSuite } from '../../../src/crypto/suite.ts'
-import type { Genesis } from '../../../src/ledger/genesis.ts'
-import type { SyncAnswer } from '../../../src/light/sync.ts'
 import { StoreError } from '../base/store-error.ts'
 import type { LedgerStore, StoreParts } from '../ledger-store.ts'
 import { openStoreDirectory } from '../open-store.ts'
@@ -11,29 +7,19 @@ import { corruptParity, PARITY_DIRECTORY } from '../records/leveldb/parity.ts'
 import type { ArchiveSetting } from '../transfer/archiver.ts'
 import type { OnProgress } from '../transfer/backup.ts'
 import { replaceStore } from '../transfer/replace-store.ts'
-import type { Inspector } from '../verify/block-inspector.ts'
 import { Findings } from './finding.ts'
 import { checkStore, type StoreReport } from './fsck.ts'
-import { type RepairReport, repairStore } from './repair.ts'
+import type { StoreTask } from './fsck-chain.ts'
+import { type RepairReport, type RepairTask, repairStore } from './repair.ts'
 
-export interface DirectoryTask {
+export interface DirectoryTask extends Pick<StoreTask, 'genesis' | 'name' | 'suite' | 'inspector'> {
   /** The directory of the store. */
   readonly directory: string
-  readonly genesis: Genesis
-  /** Name of the node that owns the store. */
-  readonly name: string
-  readonly suite: SignatureSuite
   readonly archive?: ArchiveSetting | undefined
-  /** Checks the blocks; by default this thread does. */
-  readonly inspector?: Inspector | undefined
   readonly onProgress: (phase: 'checking' | 'rebuilding', done: number, total: number) => void
 }
 
-export interface RepairOptions {
-  readonly fetch: (from: number) => Promise<SyncAnswer | undefined>
-  /** Ids of the node's keys, which must not sign any more if the store has forgotten what they signed. */
-  readonly keys: readonly string[]
-}
+export type RepairOptions = Pick<RepairTask, 'fetch' | 'keys'>
 
 export interface DirectoryReport {
   readonly findings: Findings
@@ -85,11 +71,9 @@ async function checkAndRepair(
   if (!repair || hopeless || !(findings.damage || findings.forgetful)) return { findings, store }
   const build = async (fresh: LedgerStore) => {
     const report = await repairStore({
-      ...{ parts, store: fresh, genesis, suite },
+      ...{ ...repair, parts, store: fresh, genesis, suite },
       badBlocks: store.badBlocks,
       forgetful: findings.forgetful,
-      fetch: repair.fetch,
-      keys: repair.keys,
       onProgress: progress('rebuilding'),
     })
     // LevelDB knows its directory by name. If it merged tables after the exchange, it would delete files of the new store.

@@ -2,10 +2,8 @@
  * Verifies the blocks of a store that may be corrupt, from genesis to the end of the log. Where facts and tiles agree
  * on a lost block, the check skips it, so that one bad block does not hide the next.
  */
-
 import { equalBytes, fromU64, toHex } from '../../../src/bytes.ts'
 import type { SignatureSuite } from '../../../src/crypto/suite.ts'
-import { decodeBlock } from '../../../src/ledger/block.ts'
 import { decodeChange } from '../../../src/ledger/change.ts'
 import type { Genesis } from '../../../src/ledger/genesis.ts'
 import { HASH_BYTES } from '../../../src/limits.ts'
@@ -20,37 +18,45 @@ import { ReadAhead } from '../verify/read-ahead.ts'
 import type { Findings } from './finding.ts'
 import { DerivedCheck } from './fsck-derived.ts'
 
-export interface ChainReport {
-  readonly walk: ChainWalk
+export interface ChainCounts {
   /** The last applied height that the check has reached, and the size of the tree there. */
   readonly height: number
   readonly size: number
-  /** Whether the check has reached the end of the applied chain. */
-  readonly complete: boolean
-  /** Heights of applied blocks that are lost or wrong. */
-  readonly badBlocks: ReadonlySet<number>
   /** Entries whose signatures were verified. */
   readonly entries: number
   /** Entries whose content was pruned. Only their hashes were verified. */
   readonly pruned: number
   /** Number of verified signatures, of entries and seals. */
   readonly signatures: number
+  /** Heights of applied blocks that are lost or wrong. */
+  readonly badBlocks: ReadonlySet<number>
+}
+
+export interface ChainReport extends ChainCounts {
+  readonly walk: ChainWalk
+  /** Whether the check has reached the end of the applied chain. */
+  readonly complete: boolean
   /** Roots of the tree at the sizes of the task. */
   readonly roots: ReadonlyMap<number, Uint8Array>
 }
 
-export interface ChainTask {
+export interface StoreTask {
   readonly parts: Parts
   readonly genesis: Genesis
+  /** Name of the node that owns the store. */
+  readonly name: string
   readonly suite: SignatureSuite
   /** Checks the blocks; by default this thread does. */
   readonly inspector?: Inspector | undefined
   readonly findings: Findings
+  readonly onProgress: (height: number, logEnd: number) => void
+}
+
+interface ChainTask extends StoreTask {
   readonly applied: number
   readonly logEnd: number
   /** Tree sizes whose roots the report must have. */
   readonly sizes: ReadonlySet<number>
-  readonly onProgress: (height: number, logEnd: number) => void
 }
 
 export async function checkChain(task: ChainTask): Promise<ChainReport> {
@@ -99,24 +105,11 @@ export async function checkChain(task: ChainTask): Promise<ChainReport> {
   }
   const { height } = walk.state
   if (height < applied) {
-    findings.add(
-      'block',
-      `blocks ${height + 2} to ${applied}`,
-      `cannot be checked without block ${height + 1}`,
-    )
+    const what = `cannot be checked without block ${height + 1}`
+    findings.add('block', `blocks ${height + 2} to ${applied}`, what)
   } else await derived.finish()
-  const followed = Math.min(height, applied)
-  return {
-    walk,
-    height: followed,
-    size,
-    complete: followed === applied,
-    badBlocks,
-    entries,
-    pruned,
-    signatures,
-    roots,
-  }
+  const counts = { height: Math.min(height, applied), size, entries, pruned, signatures, badBlocks }
+  return { ...counts, walk, complete: height >= applied, roots }
 }
 
 /** Skips a lost block if its facts and tiles agree. Cannot skip one that may carry a change of membership. */
@@ -166,13 +159,4 @@ async function leafHashesOf(
     }
   }
   return hashes
-}
-
-/** Whether the genesis block of the store is the one that the directory has. */
-export function sameGenesis(stored: Uint8Array, genesis: Genesis): boolean {
-  try {
-    return decodeBlock(stored).id === genesis.block.id
-  } catch {
-    return false
-  }
 }

@@ -2,7 +2,6 @@
  * Compares the records that follow from the blocks with those of a store: facts, indexes, tiles. It derives the records
  * of each block again. At the end it counts: a surplus record belongs to no block.
  */
-
 import { equalBytes, fromU64, toHex, utf8 } from '../../../src/bytes.ts'
 import { HASH_BYTES } from '../../../src/limits.ts'
 import { TILE_WIDTH } from '../../../src/merkle/tiles.ts'

@@ -1,10 +1,8 @@
 /** Checks the single records of a store, its certificates and pending entries against the verified chain. */
-
 import type { Certified, HardState } from '../../../consensus/types.ts'
 import { equalBytes, fromU64, fromUtf8, toHex, utf8 } from '../../../src/bytes.ts'
-import type { SignatureSuite } from '../../../src/crypto/suite.ts'
 import { errorMessage } from '../../../src/errors.ts'
-import { decodeEntry } from '../../../src/ledger/entry.ts'
+import { decodeEntry, type Entry } from '../../../src/ledger/entry.ts'
 import { cosignerName, policyOf } from '../../../src/ledger/membership.ts'
 import { type Certificate, verifyCertificate } from '../../../src/notes/certificate.ts'
 import type { Parts } from '../chain/parts.ts'
@@ -19,9 +17,9 @@ import {
   PENDING,
 } from '../records/keys.ts'
 import * as meta from '../records/meta.ts'
-import { keysIn, type Sifted, sift, siftValue } from '../records/sift.ts'
+import { ifReadable, keysIn, type Sifted, sift, siftValue } from '../records/sift.ts'
 import type { Findings } from './finding.ts'
-import type { ChainReport } from './fsck-chain.ts'
+import type { ChainReport, StoreTask } from './fsck-chain.ts'
 
 /** The records that a check needs before it goes through the chain; undefined where one is unusable. */
 export interface Anchors {
@@ -70,17 +68,12 @@ export async function sizesOfInterest(
 ): Promise<Set<number>> {
   const sizes = new Set<number>()
   if (cosigned) sizes.add(cosigned.size)
-  if (certificate !== undefined) sizes.add(sizeOf(certificate) ?? 0)
+  if (certificate !== undefined) sizes.add(ifReadable(certificate, meta.certificateSize) ?? 0)
   for (const key of await keysIn(parts.records, CERTIFICATES)) sizes.add(fromU64(key, 1))
   return sizes
 }
 
-export interface RecordsTask {
-  readonly parts: Parts
-  readonly findings: Findings
-  readonly suite: SignatureSuite
-  /** Name of the node that owns the store. */
-  readonly name: string
+interface RecordsTask extends StoreTask {
   readonly anchors: Anchors
   readonly chain: ChainReport
   /** Whether the store is marked as one that may have forgotten signatures. Old promises are expected then. */
@@ -113,7 +106,8 @@ async function checkCertificates(task: RecordsTask): Promise<void> {
     reportCorrupt(found, findings, where)
     const text = textOf(found)
     if (text === undefined) continue
-    if (sizeOf(text) !== fromU64(key, 1)) findings.add('certificate', where, 'is of another size', true)
+    if (ifReadable(text, meta.certificateSize) !== fromU64(key, 1))
+      findings.add('certificate', where, 'is of another size', true)
     else await judge(task, text, where)
   }
 }
@@ -121,7 +115,7 @@ async function checkCertificates(task: RecordsTask): Promise<void> {
 /** Verifies a certificate against policy and tree; undefined if it is invalid. */
 async function judge(task: RecordsTask, note: string, where: string): Promise<Certificate | undefined> {
   const { findings, suite, chain } = task
-  const size = sizeOf(note)
+  const size = ifReadable(note, meta.certificateSize)
   if (size === undefined) {
     findings.add('certificate', where, 'is not a signed note')
     return undefined
@@ -182,8 +176,7 @@ async function checkPending({ parts, findings }: RecordsTask): Promise<void> {
   try {
     for await (const key of parts.records.keys(PENDING)) {
       const value = await siftValue(parts.records, key)
-      if (!value || !isEntry(value, key))
-        findings.add('pending', `entry ${toHex(key.slice(1))}`, 'is corrupt')
+      if (!pendingEntry(value, key)) findings.add('pending', `entry ${toHex(key.slice(1))}`, 'is corrupt')
     }
     for await (const key of parts.records.keys(OUTBOX)) {
       const value = await siftValue(parts.records, key)
@@ -205,20 +198,14 @@ async function checkCursors({ parts, findings }: RecordsTask): Promise<void> {
 
 /** Whether a record of the outbox is a CloudEvent with the source and id of its key. */
 export function isOwnEvent(bytes: Uint8Array, key: Uint8Array): boolean {
-  try {
-    const { source, id } = JSON.parse(fromUtf8(bytes))
-    return equalBytes(outboxKey(source, id), key)
-  } catch {
-    return false
-  }
+  const keyOf = ({ source, id }: { source: string; id: string }) => outboxKey(source, id)
+  return ifReadable(bytes, () => equalBytes(keyOf(JSON.parse(fromUtf8(bytes))), key)) ?? false
 }
 
-function isEntry(bytes: Uint8Array, key: Uint8Array): boolean {
-  try {
-    return equalBytes(decodeEntry(bytes).hash, key.slice(1))
-  } catch {
-    return false
-  }
+/** Undefined unless the bytes are the entry that their key names. */
+export function pendingEntry(bytes: Uint8Array | undefined, key: Uint8Array): Entry | undefined {
+  const entry = ifReadable(bytes, decodeEntry)
+  return entry && equalBytes(entry.hash, key.slice(1)) ? entry : undefined
 }
 
 /** Records under keys that no layout has. */
@@ -231,9 +218,9 @@ async function checkUnknown({ parts, findings }: RecordsTask): Promise<void> {
     if (next) findings.add('derived', `key ${toHex(next)}`, 'is not a key of any store layout', true)
     if (byte !== undefined) from = Uint8Array.of(byte.charCodeAt(0) + 1)
   }
-  const meta = new Set(Object.values(META).map(toHex))
+  const single = new Set(Object.values(META).map(toHex))
   for (const key of await keysIn(parts.records, { from: utf8('M'), to: utf8('N') })) {
-    if (!meta.has(toHex(key)))
+    if (!single.has(toHex(key)))
       findings.add('derived', `key ${toHex(key)}`, 'is not a key of any store layout', true)
   }
 }
@@ -244,12 +231,4 @@ function reportCorrupt(found: Sifted, findings: Findings, where: string): void {
 
 function textOf(found: Sifted): string | undefined {
   return found.is === 'there' ? meta.textOf(found.value) : undefined
-}
-
-function sizeOf(note: string): number | undefined {
-  try {
-    return meta.certificateSize(note)
-  } catch {
-    return undefined
-  }
 }

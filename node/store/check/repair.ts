@@ -3,12 +3,11 @@
  * again, from the store or from a peer, and derives the other records from the blocks. What is lost is left out. The
  * new store is then marked, and its node signs nothing more with its keys.
  */
-
 import { equalBytes } from '../../../src/bytes.ts'
 import type { SignatureSuite } from '../../../src/crypto/suite.ts'
 import { errorCode } from '../../../src/errors.ts'
 import { decodeBlock } from '../../../src/ledger/block.ts'
-import { decodeEntry, type Entry } from '../../../src/ledger/entry.ts'
+import type { Entry } from '../../../src/ledger/entry.ts'
 import type { Genesis } from '../../../src/ledger/genesis.ts'
 import { type Membership, policyOf } from '../../../src/ledger/membership.ts'
 import type { SyncAnswer } from '../../../src/light/sync.ts'
@@ -27,16 +26,15 @@ import {
   META,
   OUTBOX,
   PENDING,
-  pendingKey,
 } from '../records/keys.ts'
 import type { KvWrite } from '../records/kv.ts'
 import * as meta from '../records/meta.ts'
-import { appliedHeight, highest, keysIn, sift, siftValue } from '../records/sift.ts'
+import { appliedHeight, highest, ifReadable, keysIn, sift, siftValue } from '../records/sift.ts'
 import { checkPruning, installNew, type OnProgress } from '../transfer/backup.ts'
 import { ChainWalk, SIGNATURES_IN_FLIGHT } from '../verify/chain-walk.ts'
 import { SyncWalk } from '../verify/sync-walk.ts'
 import { Findings } from './finding.ts'
-import { type Anchors, isOwnEvent, readAnchors } from './fsck-records.ts'
+import { type Anchors, isOwnEvent, pendingEntry, readAnchors } from './fsck-records.ts'
 
 export interface RepairTask {
   /** The corrupt store. */
@@ -157,11 +155,7 @@ async function rebuildChain(
 async function ownCopyOr(parts: Parts, bytes: Uint8Array): Promise<Uint8Array> {
   const { seal, id } = decodeBlock(bytes, true)
   const own = await siftValue(parts.blocks, seal.height)
-  try {
-    return own && decodeBlock(own, true).id === id ? own : bytes
-  } catch {
-    return bytes
-  }
+  return own && ifReadable(own, () => decodeBlock(own, true).id) === id ? own : bytes
 }
 
 function takeLocal(walk: ChainWalk, bytes: Uint8Array | undefined) {
@@ -204,11 +198,8 @@ async function restoreCertificates(
     }
     return false
   }
-  for (
-    let size = walk.members.boundaryAbove(0);
-    size !== undefined;
-    size = walk.members.boundaryAbove(size)
-  ) {
+  const { members } = walk
+  for (let size = members.boundaryAbove(0); size !== undefined; size = members.boundaryAbove(size)) {
     if (size > store.tip.size) break
     const local = meta.textOf(await siftValue(parts.records, certificateKey(size)))
     if (await keep([local], size)) continue
@@ -263,17 +254,13 @@ async function restorePromises({ store }: RepairTask, anchors: Anchors, term: nu
   return fits && known !== undefined && lock !== undefined
 }
 
-const UNREADABLE: meta.Recovering = { keys: [], why: 'unknown' }
-
 /** The mark of the corrupt store, if it has one. An unreadable mark counts. */
 async function markOf(parts: Parts): Promise<meta.Recovering | undefined> {
   const found = await sift(parts.records, META.recovering)
   if (found.is === 'missing') return undefined
-  try {
-    return found.is === 'there' ? meta.readRecovering(found.value) : UNREADABLE
-  } catch {
-    return UNREADABLE
-  }
+  return (
+    (found.is === 'there' && ifReadable(found.value, meta.readRecovering)) || { keys: [], why: 'unknown' }
+  )
 }
 
 /** Returns the number of pending entries. What cannot be read is left out. */
@@ -288,24 +275,12 @@ async function restorePending({ parts, store }: RepairTask): Promise<number> {
     const value = await siftValue(parts.records, key)
     if (value?.length === CURSOR_BYTES) records.push({ key, value })
   }
-  if (records.length > 0) await store.pending.addRecords(records)
+  if (records.length > 0) await store.parts.write({ records }, true)
   const entries: Entry[] = []
-  try {
-    for await (const key of parts.records.keys(PENDING)) {
-      const entry = readEntry(await siftValue(parts.records, key))
-      if (entry && equalBytes(pendingKey(entry.hash), key)) entries.push(entry)
-    }
-  } catch {
-    // LevelDB cannot read further: the entries so far are kept.
+  for (const key of await keysIn(parts.records, PENDING)) {
+    const entry = pendingEntry(await siftValue(parts.records, key), key)
+    if (entry) entries.push(entry)
   }
   if (entries.length > 0) await store.pending.add(entries)
   return entries.length
-}
-
-function readEntry(bytes: Uint8Array | undefined): Entry | undefined {
-  try {
-    return bytes && decodeEntry(bytes)
-  } catch {
-    return undefined
-  }
 }

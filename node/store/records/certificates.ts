@@ -3,7 +3,6 @@
  * policy from change to change over them; and the last one of each minute, because a proof made years later then still
  * shows who had cosigned by that time.
  */
-
 import { fromU64, fromUtf8, utf8 } from '../../../src/bytes.ts'
 import { type Membership, policyOf } from '../../../src/ledger/membership.ts'
 import { certifiedTime } from '../../../src/notes/certified-time.ts'

@@ -1,5 +1,4 @@
 /** The reading half of a Kv, over the layers of a store. */
-
 import type { RecordReader } from '../base/coding.ts'
 import { type Binary, fromBinary, type Span, toBinary } from '../base/coding.ts'
 import type { CorruptFile } from '../base/corrupt-file.ts'

@@ -2,7 +2,6 @@
  * The Kv on a real disk. LevelDB writes and compacts it, through classic-level, which no other file imports. Reads do not
  * pass through LevelDB, because it verifies no checksum of a table: see leveldb/ and docs/internals/storage.md.
  */
-
 import { randomInt } from 'node:crypto'
 import { ClassicLevel } from 'classic-level'
 import { concat, utf8 } from '../../../src/bytes.ts'

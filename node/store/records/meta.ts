@@ -24,6 +24,7 @@ import {
   STORE_VERSION_WITHOUT_INDEX_FILES,
 } from './keys.ts'
 import type { Kv, KvWrite } from './kv.ts'
+import { ifReadable } from './sift.ts'
 
 export interface Checkpointed {
   readonly size: number
@@ -64,11 +65,8 @@ export async function checkLayout(raw: Kv): Promise<void> {
 
 /** The layout that a version record names; undefined if there is none, or it cannot be read. */
 export function layoutOf(bytes: Uint8Array | undefined): number | undefined {
-  try {
-    return bytes && readVersion(bytes).version
-  } catch {
-    return undefined // `checkVersion` or the check of its checksum reports the damage
-  }
+  // `checkVersion` or the check of its checksum reports the corruption.
+  return ifReadable(bytes, readVersion)?.version
 }
 
 /** Refuses the store of another ledger. Throws StoreError `store-damaged` if the record is malformed. */
@@ -244,12 +242,7 @@ export function readOwner(bytes: Uint8Array | undefined): Owner | undefined {
 
 /** The text in a value; the empty string, which is no note, if it is not UTF-8. */
 export function textOf(bytes: Uint8Array | undefined): string | undefined {
-  if (bytes === undefined) return undefined
-  try {
-    return fromUtf8(bytes)
-  } catch {
-    return ''
-  }
+  return bytes && (ifReadable(bytes, fromUtf8) ?? '')
 }
 
 /** The tree size of a certificate. Throws FormatError if `note` is not one. */

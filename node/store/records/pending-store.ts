@@ -4,7 +4,7 @@
  */
 import type { Entry } from '../../../src/ledger/entry.ts'
 import { PENDING, pendingKey } from './keys.ts'
-import type { Kv, KvWrite } from './kv.ts'
+import type { Kv } from './kv.ts'
 
 export class PendingStore {
   readonly #kv: Kv
@@ -19,11 +19,6 @@ export class PendingStore {
       entries.map(({ hash, bytes }) => ({ key: pendingKey(hash), value: bytes })),
       true,
     )
-  }
-
-  /** Copies records of the kernel from another store: the outbox, and cursors. On disk when the promise resolves. */
-  async addRecords(records: readonly KvWrite[]): Promise<void> {
-    await this.#kv.write(records, true)
   }
 
   /** Not synced: an entry that comes back after a crash is found in the chain, and removed again. */

@@ -1,5 +1,4 @@
 /** Reads a store that may be corrupt: reports an unreadable value as a result, not as an error. */
-
 import { fromU64 } from '../../../src/bytes.ts'
 import { ArchiveError, archiveProblem, isArchiveError } from '../base/archive-error.ts'
 import type { CheckedReads } from './checked-kv.ts'
@@ -77,4 +76,13 @@ export async function keysIn(records: CheckedReads, range: KvRange): Promise<Uin
     for await (const key of records.keys(range)) found.push(key)
   } catch {}
   return found
+}
+
+/** Undefined if there is no value, or `read` throws for it. */
+export function ifReadable<V, T>(value: V | undefined, read: (value: V) => T): T | undefined {
+  try {
+    return value === undefined ? undefined : read(value)
+  } catch {
+    return undefined
+  }
 }

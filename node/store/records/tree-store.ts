@@ -11,6 +11,7 @@ import {
   rootNodes,
 } from '../../../src/merkle/proof.ts'
 import { nodeFromTile, nodeTile, TILE_HEIGHT, TILE_WIDTH, type TileSlice } from '../../../src/merkle/tiles.ts'
+import { BoundedMap } from '../../platform/bounded-map.ts'
 import { corruption } from '../base/store-error.ts'
 import { tileKey } from './keys.ts'
 import type { Kv, KvWrite } from './kv.ts'
@@ -28,7 +29,7 @@ export class TreeStore {
   #frontier = new Frontier()
   #edge: Edge = NO_EDGE
   /** Cache of nodes between the levels of tiles. Complete nodes never change. The oldest is dropped first. */
-  readonly #folded = new Map<string, Uint8Array>()
+  readonly #folded = new BoundedMap<string, Uint8Array>(FOLDED_MAX)
 
   /** An empty tree. `reload` makes it the one on disk. */
   constructor(kv: Kv) {
@@ -167,15 +168,10 @@ export class TreeStore {
       const tile = tiles.get(position(slice))
       if (!tile) throw corruption('A tile of the tree is missing.', { level, index })
       const hash = nodeFromTile(tile, slice)
-      if (slice.count > 1) this.#keepFolded(name, hash)
+      if (slice.count > 1) this.#folded.set(name, hash)
       return hash
     }
     return plan.map((nodes) => nodes.map(hashOf))
-  }
-
-  #keepFolded(name: string, hash: Uint8Array): void {
-    this.#folded.set(name, hash)
-    if (this.#folded.size > FOLDED_MAX) this.#folded.delete(this.#folded.keys().next().value!)
   }
 }
 

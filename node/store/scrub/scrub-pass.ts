@@ -3,7 +3,6 @@
  * records against the block, and writes again those that are missing or wrong. Signatures were verified when the block was
  * applied, and its hash covers them.
  */
-
 import { equalBytes, fromU64 } from '../../../src/bytes.ts'
 import type { Block } from '../../../src/ledger/block.ts'
 import { HASH_BYTES } from '../../../src/limits.ts'

@@ -1,5 +1,4 @@
 /** What the scrubber of a running node needs of its store: checks, the repair of a block, and its cursor. */
-
 import { fromU64, u64 } from '../../../src/bytes.ts'
 import type { Paced } from '../../platform/paced.ts'
 import { decodePaced, unlessCorrupt } from '../base/paced-reads.ts'
@@ -7,7 +6,7 @@ import type { AppliedChain } from '../chain/applied-chain.ts'
 import { cursorKey } from '../records/keys.ts'
 import { ScrubPass } from './scrub-pass.ts'
 import type { ScrubbedParts } from './tombstone-check.ts'
-import { TombstoneCheck } from './tombstone-check.ts'
+import { hasOwnTombstones } from './tombstone-check.ts'
 
 const CURSOR = cursorKey('store', 'scrub')
 
@@ -55,7 +54,7 @@ export class Scrubbing {
     const [block, facts] = [await decodePaced(bytes, paced), await this.#chain.facts(height)]
     if (!block || block.id !== facts?.hash) return false
     return this.#chain.rewriting(async () => {
-      if (!(await new TombstoneCheck(this.#parts, this.#chain).accepts(block, nowMs))) return false
+      if (!(await hasOwnTombstones(this.#parts, this.#chain, block, nowMs))) return false
       await this.#parts.write({ blocks: [{ height, bytes }] }, true)
       this.#chain.rewritten(height)
       return true

@@ -1,8 +1,6 @@
 /** The hash of a block covers neither which entries are pruned nor the fields of their tombstones. This checks those of a peer's copy. */
-
 import { equalBytes } from '../../../src/bytes.ts'
 import type { Block } from '../../../src/ledger/block.ts'
-import type { Hole } from '../../../src/ledger/hole.ts'
 import {
   justifies,
   type RecordedRetention,
@@ -18,54 +16,40 @@ import type { Parts } from '../chain/parts.ts'
 /** Their reads must not report corruption to the scrubber, which would then hear of its own. */
 export type ScrubbedParts = Parts & { readonly blocks: Blocks }
 
-export class TombstoneCheck {
-  readonly #parts: ScrubbedParts
-  readonly #chain: AppliedChain
-
-  constructor(parts: ScrubbedParts, chain: AppliedChain) {
-    this.#parts = parts
-    this.#chain = chain
+/** @param block has the hash of an applied block */
+export async function hasOwnTombstones(
+  { blocks, index }: ScrubbedParts,
+  chain: AppliedChain,
+  block: Block,
+  nowMs: number,
+): Promise<boolean> {
+  const { firstIndex, time } = block.seal
+  if (firstIndex + block.leaves.length > chain.prunedTo) return !block.holes
+  if (!(await hasOwnShape(blocks, block))) return false
+  const decisions = new Map<number, RecordedRetention | undefined>()
+  for (const [place, tombstone] of block.holes ?? []) {
+    const { decision, names } = tombstone
+    const own = block.leaves[decision - firstIndex]
+    // If the decision is in another block that is lost, too, a later round tries again.
+    if (!decisions.has(decision))
+      decisions.set(decision, own ? recordedRetention(own, time) : await appliedRetention(chain, decision))
+    if (!justifies(decisions.get(decision), tombstone, time, nowMs)) return false
+    // Invented names could give a tombstone the size of an entry.
+    if (new Set(names.map(String)).size !== names.length) return false
+    if ((await index.events(names)).some((found) => found !== firstIndex + place)) return false
   }
+  return true
+}
 
-  /** @param block has the hash of an applied block */
-  async accepts(block: Block, nowMs: number): Promise<boolean> {
-    const { firstIndex } = block.seal
-    if (firstIndex + block.leaves.length > this.#chain.prunedTo) return !block.holes
-    if (!(await this.#hasOwnShape(block))) return false
-    const decisions = new Map<number, RecordedRetention | undefined>()
-    for (const [place, hole] of block.holes ?? []) {
-      const { decision } = hole
-      if (!decisions.has(decision)) decisions.set(decision, await this.#decision(block, decision))
-      if (!justifies(decisions.get(decision), hole, block.seal.time, nowMs)) return false
-      if (!(await this.#hasOwnNames(hole, firstIndex + place))) return false
-    }
-    return true
+/** A peer must neither withhold an entry nor bring a pruned one back, so each leaf must have the size that it had here. */
+async function hasOwnShape(blocks: Blocks, block: Block): Promise<boolean> {
+  const { height } = block.seal
+  const sizes = pieceSizes(pointerTo('', block.bytes))
+  if (await blocks.archive?.isRemote(height)) {
+    const own = shapeAt(await blocks.archive!.segmentAt(height), height)
+    return own.length === 0 ? !block.holes : equalBytes(own, shapeOf(sizes))
   }
-
-  /** A peer must neither withhold an entry nor bring a pruned one back, so each leaf must have the size that it had here. */
-  async #hasOwnShape(block: Block): Promise<boolean> {
-    const { height } = block.seal
-    const sizes = pieceSizes(pointerTo('', block.bytes))
-    const { blocks } = this.#parts
-    if (await blocks.archive?.isRemote(height)) {
-      const own = shapeAt(await blocks.archive!.segmentAt(height), height)
-      return own.length === 0 ? !block.holes : equalBytes(own, shapeOf(sizes))
-    }
-    const own = await unlessCorrupt(blocks.pieceSizes(height))
-    return own?.join() === sizes.join()
-  }
-
-  /** Invented names could give a tombstone the size of an entry. */
-  async #hasOwnNames({ names }: Hole, index: number): Promise<boolean> {
-    const indexes = await this.#parts.index.events(names)
-    return indexes.every((found) => found === index) && new Set(names.map(String)).size === names.length
-  }
-
-  /** If the decision is in another block that is lost, too, a later round tries again. */
-  async #decision({ seal, leaves }: Block, index: number): Promise<RecordedRetention | undefined> {
-    const own = leaves[index - seal.firstIndex]
-    return own ? recordedRetention(own, seal.time) : appliedRetention(this.#chain, index)
-  }
+  return (await unlessCorrupt(blocks.pieceSizes(height)))?.join() === sizes.join()
 }
 
 /** The retention decision at an applied leaf. Undefined if it is none, or if its block cannot be read at present. */

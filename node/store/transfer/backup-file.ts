@@ -7,6 +7,7 @@ import { createHash } from 'node:crypto'
 import { type FileHandle, open, realpath, rename, rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { equalBytes, utf8 } from '../../../src/bytes.ts'
+import { Writer } from '../../../src/codec/writer.ts'
 import { FormatError } from '../../../src/errors.ts'
 import { SYNC_ANSWER_BYTES_MAX } from '../../../src/light/sync.ts'
 import { BLOCK_BYTES_MAX, HASH_BYTES } from '../../../src/limits.ts'
@@ -46,12 +47,12 @@ export class BackupWriter {
   }
 
   async add(blob: Uint8Array): Promise<void> {
-    await this.#write(u32(blob.length))
+    await this.#write(new Writer().u32(blob.length).finish())
     await this.#write(blob)
   }
 
   async finish(): Promise<void> {
-    await this.#write(u32(0))
+    await this.add(new Uint8Array(0))
     await this.#write(this.#hash.copy().digest())
     await this.#file.sync()
     await this.#file.close()
@@ -164,10 +165,4 @@ export class BackupReader {
     this.#offset += length
     return taken
   }
-}
-
-function u32(value: number): Uint8Array {
-  const bytes = new Uint8Array(4)
-  new DataView(bytes.buffer).setUint32(0, value)
-  return bytes
 }

@@ -2,7 +2,6 @@
  * Backup and restore. A backup file holds what a new node would fetch from a peer: genesis and the sync answers up
  * to the newest certificate. A restore verifies the file as a node verifies a peer.
  */
-
 import { toHex } from '../../../src/bytes.ts'
 import type { SignatureSuite } from '../../../src/crypto/suite.ts'
 import { FormatError, RefusedError } from '../../../src/errors.ts'

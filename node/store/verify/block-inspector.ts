@@ -3,7 +3,6 @@
  * the records that the store must have of it. May run in another thread (inspector-threads.ts), so it takes and returns
  * plain values and few arrays.
  */
-
 import { toHex } from '../../../src/bytes.ts'
 import type { SignatureSuite } from '../../../src/crypto/suite.ts'
 import { errorMessage, invariant } from '../../../src/errors.ts'
@@ -25,6 +24,7 @@ import { toBinary } from '../base/coding.ts'
 import { type Derived, derivedWrites, factsOf } from '../index/derived.ts'
 import { factsKey } from '../records/keys.ts'
 import type { KvWrite } from '../records/kv.ts'
+import { ifReadable } from '../records/sift.ts'
 
 /** The state of the chain before or after a block, without its members. */
 export type Place = Omit<ChainState, 'parameters' | 'membership'>
@@ -196,13 +196,11 @@ export function inspectedGenesis({ block }: Genesis): Inspected {
 
 /** The place after a block by the claims of its seal; undefined if the seal cannot be read. */
 export function claimedPlace(bytes: Uint8Array): Place | undefined {
-  try {
+  return ifReadable(bytes, () => {
     const seal = decodeLeaves(bytes, BLOCK_ENTRIES_MAX + 1).leaves.at(-1)!
     const { height, term, firstIndex, count, time } = decodeSeal(decodeEnvelope(seal).payload)
     return { height, term, hash: toHex(leafHash(seal)), size: firstIndex + count + 1, time }
-  } catch {
-    return undefined
-  }
+  })
 }
 
 export function leafHashesIn({ leafHashes }: Pick<Inspected, 'leafHashes'>): Uint8Array[] {

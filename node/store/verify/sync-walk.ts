@@ -2,7 +2,6 @@
  * Verifies the sync answers of a backup or a peer, from height 1 on. Each answer proves its blocks by a certificate.
  * The blocks before a certificate define the policy that it must satisfy.
  */
-
 import type { SignatureSuite } from '../../../src/crypto/suite.ts'
 import { FormatError, ProofError } from '../../../src/errors.ts'
 import { policyOf } from '../../../src/ledger/membership.ts'

@@ -2,7 +2,6 @@
  * Reads a write-ahead log or a manifest (LevelDB's doc/log_format.md). Unlike LevelDB, it reports the records that it
  * skips, and it tells a corrupt length from a torn write.
  */
-
 import { Fields, type Row } from '../../base/coding.ts'
 import { checksum, findEnd } from './checksum.ts'
 
