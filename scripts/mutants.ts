@@ -31,7 +31,7 @@ suite of tests that is to notice it, where seeds seldom can.
 
   --seeds N      how many seeds each mistake gets at most (200)
   --start S      the first seed (0)
-  --only TEXT    only mistakes whose description or file has this text
+  --only TEXT    only mistakes whose description, file or flags have this text
   --jobs N       how many mistakes at a time (2)
   --json         on standard error only what survives
 
@@ -59,7 +59,9 @@ function readOptions(args: readonly string[]) {
 }
 
 async function makeAll(options: Options): Promise<void> {
-  const chosen = MUTANTS.filter(({ why, file }) => `${why} ${file}`.includes(options.only))
+  const chosen = MUTANTS.filter(({ why, file, flags = [] }) =>
+    `${why} ${file} ${flags.join(' ')}`.includes(options.only),
+  )
   const waiting = [...chosen]
   let caught = 0
   const work = async () => {
@@ -178,7 +180,7 @@ function simulated(copy: string, flags: readonly string[], { seeds, start }: Opt
     '--threads',
     '1',
     // Unless a mutant's flags ask for them: they would only change which seed notices it.
-    ...['--wrongClocks', '0', '--lateBlocks', '0'],
+    ...['--wrongClocks', '0', '--lateBlocks', '0', '--only', 'cluster'],
   ]
   return ran(copy, [...args, ...flags], (_, err) => /^seed \d+: .*$/m.exec(err)?.[0])
 }

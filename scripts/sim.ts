@@ -13,14 +13,16 @@ import { FLAG, main, OptionsError, parseCommandLine, wholeNumber } from './suppo
 
 const HELP = `Usage: npm run sim -- [options]
 
-Simulates whole clusters of production nodes under seeded faults (test/README.md).
+Simulates production code under seeded faults (test/README.md). Each seed runs a whole cluster. Every fourth also runs one
+store with pruning, the scrubber and an archive.
 
-  --seeds N            number of clusters (1000)
+  --seeds N            number of seeds (1000)
   --start S            the first seed (0)
-  --threads N          clusters at a time (2)
+  --threads N          seeds at a time (2)
   --until-violation    stop at the first broken promise
   --every-kind         fail if a kind of fault, lie or change never happens; needs 400 seeds or more
   --json               print only the JSON line at the end
+  --only cluster|store run only that, in every seed
   --nodes N            4 to 7; this option and the next ones override the choice of the seed
   --liars N            0 to 3, and no more than the cluster tolerates: one of 4, two of 5 and 7, three of 6
   --admins N           admins who change the membership at the same time, 0 to 2
@@ -52,8 +54,11 @@ function readOptions(args: readonly string[]) {
     epochs: { type: 'string' },
     signatures: { type: 'string' },
     hybrid: { type: 'string' },
+    only: { type: 'string' },
   })
-  const { signatures, hybrid } = values
+  const { signatures, hybrid, only } = values
+  if (only !== undefined && only !== 'cluster' && only !== 'store')
+    throw new OptionsError('usage', `--only must be cluster or store, not "${only}".`)
   if (signatures !== undefined && signatures !== 'real' && signatures !== 'stand-in')
     throw new OptionsError('usage', `--signatures must be real or stand-in, not "${signatures}".`)
   if (hybrid !== undefined && hybrid !== 'never' && hybrid !== 'always' && hybrid !== 'later')
@@ -76,6 +81,7 @@ function readOptions(args: readonly string[]) {
     ...number('epochs', 0, 1),
     ...(signatures && { signatures }),
     ...(hybrid && { hybrid }),
+    ...(only && { only }),
   }
   const { nodes, liars = 0 } = fixed
   const most = nodes === undefined ? liars : 2 * defaultCosigners(nodes) - nodes - 1

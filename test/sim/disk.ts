@@ -1,25 +1,19 @@
 /**
- * A disk under LevelDB, as far as a node can tell: batches are atomic and written in order; a synced batch, and
+ * A machine's disk: its files (files.ts), and LevelDB as far as a node can tell. Batches are atomic and written in order; a synced batch, and
  * every batch before it, survives a power cut; of those after it some run survives, from the first one on. A
  * killed process loses only what it had not handed over. After a failed write nothing can be written until the
  * store is opened again, and the batch that failed may be found on it or not.
  */
 
+import { fromBinary, toBinary } from '../../node/store/base/coding.ts'
 import { StoreError } from '../../node/store/base/store-error.ts'
+import { decodePointer, isPointer } from '../../node/store/blocks/block-pointer.ts'
+import type { StoreParts } from '../../node/store/ledger-store.ts'
+import { openParts, type StoreDirectoryOptions } from '../../node/store/open-store.ts'
 import type { Kv, KvRange, KvWrite } from '../../node/store/records/kv.ts'
 import type { Random } from '../consensus/sim/random.ts'
+import { DiskError, SimFiles, STORE } from './files.ts'
 import type { Life } from './life.ts'
-
-/** What a simulated disk answers when it fails. Nothing else may stop an honest node. */
-export class DiskError extends Error {
-  readonly code: string
-
-  constructor(code: 'EIO' | 'ENOSPC') {
-    super(`simulated ${code}`)
-    this.name = 'DiskError'
-    this.code = code
-  }
-}
 
 /** Whether an error goes back to a simulated disk: a failure, or damage that was noticed. */
 export function isDiskFault(error: unknown): boolean {
@@ -46,16 +40,27 @@ export interface DiskPace {
 export interface DiskWatch {
   writes(batch: readonly KvWrite[]): void
   durable(): void
+  /** Is called before each change of a file or directory. */
+  changesFile(): void
 }
 
 interface Queued {
   readonly batch: readonly KvWrite[]
   readonly sync: boolean
-  readonly done: () => void
+  /** Absent if the write has failed. */
+  readonly done?: () => void
 }
 
 /** What the node's own layer over the disk puts behind every value. */
 const CHECKSUM_BYTES = 4
+
+/** So small that the few blocks of a seed fill files, shards and merges. */
+const SIZES = { fileBytesMin: 12_000, shardFiles: 8, indexBufferBytes: 4_000 }
+
+export interface DiskCopy {
+  readonly values: ReadonlyMap<string, Uint8Array>
+  readonly files: ReturnType<SimFiles['copy']>
+}
 
 type Undo = Map<string, Uint8Array | undefined>
 
@@ -67,6 +72,9 @@ export class SimDisk {
   readonly counts = { writeErrors: 0, diskFull: 0, bitFlips: 0, lostBatches: 0 }
   /** Bytes of all batches so far. LevelDB appends each batch to its log, so its files grow by no more. */
   written = 0
+  /** Grows with every change of LevelDB's content. */
+  version = 0
+  readonly files: SimFiles
   readonly #random: Random
   readonly #pace: DiskPace
   readonly #values = new Map<string, Uint8Array>()
@@ -82,6 +90,7 @@ export class SimDisk {
   constructor(random: Random, pace: DiskPace) {
     this.#random = random
     this.#pace = pace
+    this.files = new SimFiles(random, { pace, failure: (needsSpace) => this.#failure(needsSpace) })
   }
 
   /** From now on nothing goes wrong; a store that has failed must still be opened again. */
@@ -90,16 +99,31 @@ export class SimDisk {
     this.writeErrors = this.bitFlips = 0
   }
 
-  /** What a power cut at this moment would leave of a key, at the least. */
+  /** What a power cut at this moment would leave of a key, at the least. For a pointer, that is its block. */
   durable(key: Uint8Array): Uint8Array | undefined {
-    const name = nameOf(key)
-    const undo = this.#unsynced.find((batch) => batch.has(name))
-    return this.#content(undo === undefined ? this.#values.get(name) : undo.get(name))
+    return this.#resolved(this.record(key, 'durable'), 'durable')
   }
 
   /** What a reader finds now. */
   peek(key: Uint8Array): Uint8Array | undefined {
-    return this.#content(this.#values.get(nameOf(key)))
+    return this.#resolved(this.record(key, 'peek'), 'peek')
+  }
+
+  /** Like those two, but a pointer stays a pointer. */
+  record(key: Uint8Array, view: 'durable' | 'peek'): Uint8Array | undefined {
+    const name = toBinary(key)
+    const undo = view === 'durable' ? this.#unsynced.find((batch) => batch.has(name)) : undefined
+    return this.#content((undo ?? this.#values).get(name))
+  }
+
+  /** The path of the file that a record points to, if it is a pointer. */
+  fileOf(record: Uint8Array): string | undefined {
+    return isPointer(record) ? `${STORE}/blocks/${decodePointer(record).file}` : undefined
+  }
+
+  #resolved(record: Uint8Array | undefined, view: 'durable' | 'peek'): Uint8Array | undefined {
+    const file = record && this.fileOf(record)
+    return file ? this.#content(this.files[view](file)) : record
   }
 
   #content(stored: Uint8Array | undefined): Uint8Array | undefined {
@@ -111,12 +135,13 @@ export class SimDisk {
 
   /** The machine comes back with an empty disk. */
   wipe(): void {
+    this.files.putBack()
     this.#values.clear()
     this.#keys.length = this.#unsynced.length = 0
   }
 
   /** What a power cut now would leave at the least, as an operator might copy it. */
-  copy(): ReadonlyMap<string, Uint8Array> {
+  copy(): DiskCopy {
     const values = new Map(this.#values)
     for (const undo of this.#unsynced.toReversed()) {
       for (const [name, value] of undo) {
@@ -124,17 +149,19 @@ export class SimDisk {
         else values.set(name, value)
       }
     }
-    return values
+    return { values, files: this.files.copy() }
   }
 
   /** An old copy is put in the place of everything that was written since. */
-  putBack(copy: ReadonlyMap<string, Uint8Array>): void {
+  putBack({ values, files }: DiskCopy): void {
     this.wipe()
-    for (const [name, value] of copy) this.#set(name, value)
+    this.files.putBack(files)
+    for (const [name, value] of values) this.#set(name, value)
   }
 
   /** The process is gone, and with `power` what the disk had not synced, from some batch on. */
   crash(power: boolean): void {
+    if (power) this.files.cutPower()
     const written = this.#unsynced.length
     // What the process had handed over may still have arrived, in order.
     const luck = this.#random.int(0, this.#queue.length + (power ? written : 0))
@@ -148,18 +175,26 @@ export class SimDisk {
   }
 
   /**
-   * A process opens the store again after a failed write: what was on its way has arrived in part, in order. What
+   * A process opens the store again after a failed write: what was on its way has arrived, and the failed batch perhaps. What
    * is found is durable, because LevelDB writes what it replays from its log into a table, and syncs that.
    */
   #reopen(): void {
-    for (const { batch } of this.#queue.slice(0, this.#random.int(0, this.#queue.length))) this.#apply(batch)
+    for (const { batch, done } of this.#queue) {
+      this.#apply(batch)
+      done?.()
+    }
     this.#unsynced.length = 0
     this.#queue = []
     this.#failed = undefined
   }
 
-  /** The store as one life of the process sees it. */
-  open(life: Life, watch: DiskWatch): Kv {
+  /** The store of production, as one life of the process sees it. */
+  open(life: Life, watch: DiskWatch, options: StoreDirectoryOptions = {}): Promise<StoreParts> {
+    const disk = this.files.open(life, watch.changesFile)
+    return openParts(this.#level(life, watch), STORE, { ...SIZES, disk, clock: life, ...options })
+  }
+
+  #level(life: Life, watch: DiskWatch): Kv {
     const read = <T>(answer: () => T): Promise<T> => {
       const { readMaxMs } = this.#pace
       if (readMaxMs === 0) return Promise.resolve(answer())
@@ -167,16 +202,16 @@ export class SimDisk {
         life.later(this.#random.int(0, readMaxMs), () => resolve(answer()))
       })
     }
-    const get = (key: Uint8Array) => this.#read(nameOf(key))
+    const get = (key: Uint8Array) => this.#read(toBinary(key))
     return {
       get: (key) => read(() => get(key)),
       getMany: (keys) => read(() => keys.map(get)),
       findFirst: (keys) =>
         read(() => {
-          const at = keys.findIndex((key) => this.#values.has(nameOf(key)))
+          const at = keys.findIndex((key) => this.#values.has(toBinary(key)))
           return at < 0 ? undefined : [at, get(keys[at]!)!]
         }),
-      hasMany: (keys) => read(() => keys.map((key) => this.#values.has(nameOf(key)))),
+      hasMany: (keys) => read(() => keys.map((key) => this.#values.has(toBinary(key)))),
       write: (batch, sync) => this.#write(life, watch, batch, sync),
       range: (range) => this.#range(range, read),
       free: async () => (this.full ? 0 : Number.MAX_SAFE_INTEGER),
@@ -192,15 +227,17 @@ export class SimDisk {
     // A process that is dead in the middle of a step writes no more.
     if (!life.alive) return new Promise(() => {})
     const content = batch.map(({ key, value }) =>
-      value === undefined ? { key } : { key, value: this.#content(value)! },
+      value === undefined ? { key } : { key, value: this.#resolved(this.#content(value), 'peek')! },
     )
     watch.writes(content)
     if (!life.alive) return new Promise(() => {})
     for (const { key, value } of batch) this.written += key.length + (value?.length ?? 0)
-    const error = this.#refusal()
+    const isFirstFailure = this.#failed === undefined
+    this.#failed ??= this.#failure(true)
+    const error = this.#failed
     return new Promise((resolve, reject) => {
       if (error !== undefined) {
-        if (this.#random.chance(0.5)) this.#queue.push({ batch, sync: false, done: () => {} })
+        if (isFirstFailure && this.#random.chance(0.5)) this.#queue.push({ batch, sync: false })
         life.later(1, () => reject(storeError(error)))
         return
       }
@@ -211,16 +248,14 @@ export class SimDisk {
     })
   }
 
-  #refusal(): DiskError | undefined {
-    if (this.#failed !== undefined) return this.#failed
-    if (this.full) {
+  #failure(needsSpace: boolean): DiskError | undefined {
+    if (this.full && needsSpace) {
       this.counts.diskFull++
-      this.#failed = new DiskError('ENOSPC')
-    } else if (this.#random.chance(this.writeErrors)) {
-      this.counts.writeErrors++
-      this.#failed = new DiskError('EIO')
+      return new DiskError('ENOSPC')
     }
-    return this.#failed
+    if (!this.#random.chance(this.writeErrors)) return undefined
+    this.counts.writeErrors++
+    return new DiskError('EIO')
   }
 
   /** The batch has reached the disk, and with it everything that was handed over before. */
@@ -233,13 +268,13 @@ export class SimDisk {
       if (queued.sync) this.#unsynced.length = 0
     }
     if (arrived.length > 0) watch.durable()
-    for (const { done } of arrived) done()
+    for (const { done } of arrived) done?.()
   }
 
   #apply(batch: readonly KvWrite[]): Undo {
     const undo: Undo = new Map()
     for (const { key, value } of batch) {
-      const name = nameOf(key)
+      const name = toBinary(key)
       if (!undo.has(name)) undo.set(name, this.#values.get(name))
       this.#set(name, value)
     }
@@ -252,6 +287,7 @@ export class SimDisk {
 
   #set(name: string, value: Uint8Array | undefined): void {
     const known = this.#values.has(name)
+    if (known || value) this.version++
     if (value !== undefined) this.#values.set(name, value)
     else this.#values.delete(name)
     if (known === (value !== undefined)) return
@@ -287,21 +323,12 @@ export class SimDisk {
   ): AsyncGenerator<readonly [Uint8Array, Uint8Array]> {
     // An iterator of LevelDB reads a snapshot.
     const names = await read(() => {
-      const found = this.#keys.slice(this.#position(nameOf(from)), this.#position(nameOf(to)))
+      const found = this.#keys.slice(this.#position(toBinary(from)), this.#position(toBinary(to)))
       if (reverse) found.reverse()
       return (limit < 0 ? found : found.slice(0, limit)).map(
-        (name) => [keyOf(name), this.#read(name)!] as const,
+        (name) => [fromBinary(name), this.#read(name)!] as const,
       )
     })
     yield* names
   }
-}
-
-/** Keys as texts of one character a byte, whose order is that of the bytes. */
-function nameOf(key: Uint8Array): string {
-  return Buffer.from(key.buffer, key.byteOffset, key.byteLength).toString('latin1')
-}
-
-function keyOf(name: string): Uint8Array {
-  return new Uint8Array(Buffer.from(name, 'latin1'))
 }

@@ -1,7 +1,9 @@
 /** Everything that can happen in a simulation: a run of some hundred seeds in which one never did has a gap. */
+
 import { FAULT_KINDS } from './faults.ts'
 import { LONG_OUTAGES } from './late-blocks.ts'
 import { BACKDATING, LIES } from './lies.ts'
+import { STORE_KINDS } from './store/simulation.ts'
 import { CLOCK_FAULTS } from './wrong-clocks.ts'
 
 /** Changes of membership that took effect. */
@@ -19,6 +21,7 @@ const CHANGES = [
 const KINDS = [
   ...FAULT_KINDS,
   'oldCopies',
+  ...STORE_KINDS,
   ...CLOCK_FAULTS,
   LONG_OUTAGES,
   ...[...LIES, ...BACKDATING].map((lie) => `lie: ${lie}`),

@@ -2,9 +2,11 @@
  * Mistakes that the simulator must notice: each is one edit of the code, made on purpose. `find` stands exactly
  * once in `file`. `flags` fix what a seed would else decide, where the mistake shows only among liars.
  */
+
 import { EDGES } from './mutants-edges.ts'
 import { ORDERING } from './mutants-ordering.ts'
 import { QKD } from './mutants-qkd.ts'
+import { STORE } from './mutants-store.ts'
 
 export interface Mutant {
   readonly file: string
@@ -24,6 +26,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...ORDERING,
   ...EDGES,
   ...QKD,
+  ...STORE,
   {
     why: 'forgets the chain check: takes blocks on top of another predecessor',
     file: 'consensus/follower.ts',

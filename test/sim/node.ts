@@ -19,7 +19,7 @@ import { errorMessage, InvariantError, QatError } from '../../src/errors.ts'
 import type { NodeMember } from '../../src/ledger/member.ts'
 import type { Random } from '../consensus/sim/random.ts'
 import type { Cast, NodeKeys } from './cast.ts'
-import { type DiskPace, isDiskFault, SimDisk } from './disk.ts'
+import { type DiskCopy, type DiskPace, isDiskFault, SimDisk } from './disk.ts'
 import { type EpochFiles, lieAboutEpoch, startEpochs } from './epochs.ts'
 import type { Judge, Judged } from './judge.ts'
 import { Liar } from './liar.ts'
@@ -229,15 +229,16 @@ export class SimNode implements Judged {
 
   async #open(life: Life): Promise<void> {
     const { cast, judge, network, random } = this.#world
-    const kv = this.disk.open(life, {
+    const parts = await this.disk.open(life, {
       writes: (batch) => {
         this.passes('hands over a write')
         if (life.alive) judge.writes(this.name, batch)
         this.#memory?.writes(batch)
       },
       durable: () => this.passes('write is durable'),
+      changesFile: () => this.passes('hands over a write'),
     })
-    const store = await LedgerStore.open(kv, cast.genesis, { fresh: !this.diskLost })
+    const store = await LedgerStore.open(parts, cast.genesis, { fresh: !this.diskLost })
     await nameSpentKeys(store, this.#keyRing)
     await this.#chooseKeys(store)
     const { node, cosigner, gateway, peerId } = this.keys
@@ -245,7 +246,7 @@ export class SimNode implements Judged {
     const suite = this.#suite(life)
     const port = network.port(life, peerId, (point) => this.passes(point))
     const outbox = await Outbox.open({
-      kv,
+      kv: parts.records,
       gateway,
       clock: life,
       logger: this.#logger(life),
@@ -473,7 +474,7 @@ export class SimNode implements Judged {
   }
 
   /** Somebody restores an old copy of the disk, without a word to the node. */
-  putBack(copy: ReadonlyMap<string, Uint8Array>): void {
+  putBack(copy: DiskCopy): void {
     const { judge, transcript } = this.#world
     this.crash(true)
     const cosigned = fromU64(this.disk.durable(META.cosigned)!)

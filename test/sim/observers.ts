@@ -87,8 +87,8 @@ export class SimObserver implements Served {
   async #open(life: Life): Promise<void> {
     const { cast, random } = this.#world
     const { node, cosigner, gateway } = cast.keysOf(this.name, 0)
-    const kv = this.#disk.open(life, { writes() {}, durable() {} })
-    const store = await LedgerStore.open(kv, cast.genesis, { fresh: true })
+    const parts = await this.#disk.open(life, { writes() {}, durable() {}, changesFile() {} })
+    const store = await LedgerStore.open(parts, cast.genesis, { fresh: true })
     const ids = [keyId(node.publicKey), keyId(cosigner.publicKey)]
     const ledger = await LedgerNode.open({
       name: this.name,

@@ -24,6 +24,8 @@ export interface SimOptions {
   readonly lateBlocks?: number
   /** 1: the ledger has protocol version 2, and nodes are asked to close epochs. No seed chooses this. */
   readonly epochs?: number
+  /** By default each seed runs a cluster, and every fourth also one store with its archive (`store/`). */
+  readonly only?: 'cluster' | 'store'
 }
 
 export interface Plan {

@@ -66,7 +66,7 @@ describe('a cluster that prunes old entries', () => {
     const recorded: JsonObject[] = []
     const prunings = early.map((node) => pruningOf(node, clockOf(node), recorded))
     const isAllFinal = ({ ledger }: SimNode) =>
-      ledger!.view().status.finalSize === leader()!.ledger!.view().status.size
+      ledger!.view().status.finalSize === leader()?.ledger?.view().status.size
     const prune = async () => {
       ok(await until(10_000, () => early.every(isAllFinal)))
       let done = 0

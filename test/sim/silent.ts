@@ -33,6 +33,7 @@ export function listeningLogger(
     warn: line('warn'),
     error: line('error'),
     fatal: line('fatal'),
+    child: () => logger,
   }
   return logger as unknown as Logger
 }

@@ -3,14 +3,16 @@
  * `regressions.long.test.ts` those that once found a fault, and `.ci/run` hundreds by `npm run sim`, which sees to it that every kind
  * of fault happens.
  */
-import { ok } from 'node:assert/strict'
+
+import { deepEqual, ok } from 'node:assert/strict'
 import { orders, replayCommand, runFleet } from './fleet.ts'
 import { assertReplays } from './replays.ts'
+import { simulateStore } from './store/simulation.ts'
 
 const SEEDS = 4
 const LIARS_SEEDS = 2
 /** One with which the admins give every validator an Ed25519 key. */
-const HYBRID_SEED = 2
+const HYBRID_SEED = 3
 /** How the ledgers came to be hybrid that were so in the end. */
 const hybrids = new Set<string | undefined>()
 /** Most suites wait more than they work: the seeds run beside them on a thread of their own, from the start. */
@@ -48,6 +50,13 @@ describe('a simulated cluster of whole nodes', () => {
     this.timeout(600_000)
     await seeds
     ok(hybrids.has('always') && hybrids.has('later'), 'no ledger became hybrid on the way')
+  })
+
+  it('replays the seed of a store', async function () {
+    this.timeout(60_000)
+    const first = await simulateStore(3)
+    deepEqual(await simulateStore(3), first)
+    ok(first.violation === undefined && first.faults['store: freed blocks'] > 0)
   })
 
   it('replays a seed to the last event', async function () {
