@@ -159,7 +159,8 @@ export class LiveIndex {
   /** Resolves when all records are in files, and no rebuild or merge is left. Throws StoreError. */
   async settle(): Promise<void> {
     await this.flush()
-    for (let part = this.#broken(); part; part = this.#broken()) await this.#rebuilt(part.problem!)
+    const broken = () => this.#view.parts.find(({ problem }) => problem)
+    for (let part = broken(); part; part = broken()) await this.#rebuilt(part.problem!)
     await this.#upkeep.run()
   }
 
@@ -189,10 +190,6 @@ export class LiveIndex {
 
   #inMemory(): MemoryPart[] {
     return this.#view.parts.filter((part) => part instanceof MemoryPart)
-  }
-
-  #broken(): Part | undefined {
-    return this.#view.parts.find(({ problem }) => problem)
   }
 
   /** Settles when the next rebuild ends. */

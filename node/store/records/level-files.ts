@@ -11,8 +11,8 @@ import { readdir, readFile, rm, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { utf8 } from '../../../src/bytes.ts'
 import { replaceFile, syncFolder } from '../../platform/durable-file.ts'
-import { systemCode } from '../../platform/system-code.ts'
 import { CorruptFile } from '../base/corrupt-file.ts'
+import { ifThere } from '../base/disk.ts'
 import { BLOCKS_DIRECTORY, INDEX_DIRECTORY } from './keys.ts'
 import { compactionInputs, SHALLOW_LEVEL } from './leveldb/compaction-inputs.ts'
 import { fileName, readManifest, type TableInfo } from './leveldb/manifest.ts'
@@ -84,9 +84,9 @@ export async function inspectFiles(
       return undefined
     }
   }
-  const noted = await readIfThere(directory, DAMAGED)
+  const noted = await ifThere(readFile(join(directory, DAMAGED)))
   if (noted) add('files', { file: DAMAGED, what: `was left by an earlier check: ${String(noted).trim()}` })
-  const list = await readIfThere(directory, STOPPED)
+  const list = await ifThere(readFile(join(directory, STOPPED)))
   const now = list && (await listing(directory))
   if (list && now !== undefined && String(list) !== now) {
     if (errsOnlyOnTables(list, now, directory)) add('list', { file: STOPPED, what: 'is corrupt' })
@@ -140,12 +140,6 @@ export async function noteStopped(directory: string): Promise<void> {
 /** Keeps nodes from opening a store until it is repaired, if its files no longer show the corruption. */
 export async function noteDamaged(directory: string, { file, what }: CorruptFile): Promise<void> {
   await replaceFile(join(directory, DAMAGED), utf8(`${file} ${what}\n`))
-}
-
-function readIfThere(directory: string, file: string): Promise<Buffer | undefined> {
-  return readFile(join(directory, file)).catch((error: unknown) =>
-    systemCode(error) === 'ENOENT' ? undefined : Promise.reject(error),
-  )
 }
 
 async function ownFiles(directory: string): Promise<string[]> {

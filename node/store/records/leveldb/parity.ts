@@ -4,7 +4,6 @@
  *
  * `parity/<table>.parity` has the XOR of all sectors, the CRC-32 of each sector, and the CRC-32 of both.
  */
-
 import { closeSync, fstatSync, fsyncSync, openSync, readFileSync, readSync, writeSync } from 'node:fs'
 import { readdir, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
