@@ -6,19 +6,13 @@ import { join } from 'node:path'
 import { openBlobStore } from '../../node/blob/open.ts'
 import { listSegments, segmentPath } from '../../node/store/blocks/archive/segment-name.ts'
 import { changeSettings } from '../../scripts/support/settings.ts'
-import {
-  envelopeJson,
-  event,
-  signedEvent,
-  startCluster,
-  type TestCluster,
-  until,
-} from '../support/cluster.ts'
+import { envelopeJson, event, signedEvent, type TestCluster, until } from '../support/cluster.ts'
 import { Operator } from '../support/operator.ts'
 import { type Seaweedfs, startSeaweedfs } from '../support/seaweedfs.ts'
 import { setEnv } from '../support/set-env.ts'
 import { startSingleNode } from '../support/single-node.ts'
 import { smallDisk, unmount } from '../support/small-disk.ts'
+import { startUsedLedger, type UsedLedger } from '../support/used-ledger.ts'
 
 const STEP_MS = 240_000
 const padding = randomBytes(30_000).toString('base64')
@@ -53,7 +47,7 @@ describe('a node with its archive in SeaweedFS', function () {
   const repeated = event({ id: 'repeated' })
   let server: Seaweedfs | undefined
   let restoreEnv = () => {}
-  let cluster: TestCluster
+  let cluster: UsedLedger
   let operator: Operator
   let ids: string[]
   const get = (id: string) => cluster.call('alpha', 'entry.get', { id })
@@ -67,9 +61,15 @@ describe('a node with its archive in SeaweedFS', function () {
     server = await startSeaweedfs('ledger')
     if (!server) this.skip()
     restoreEnv = setEnv(server.env)
-    cluster = await startCluster({ start: false })
+    cluster = await startUsedLedger()
+    // The node moves its archive from a directory to the bucket.
+    await cluster.stop('alpha')
     await changeSettings(cluster.folder('alpha'), { archive: { to: ADDRESS, keepMiB: 1 } })
-    await Promise.all(cluster.names.map((name) => cluster.start(name)))
+    await cluster.start('alpha')
+    const { segments } = await archiveOf(cluster)
+    const bucket = await openBlobStore(ADDRESS)
+    await until(async () => (await listSegments(bucket)).length >= segments, STEP_MS)
+    await rm(join(cluster.folder('alpha'), 'archive'), { recursive: true })
     await cluster.settled()
     operator = await Operator.at(cluster.dir, () => ({
       QAT_RPC: cluster.url('alpha'),
@@ -77,7 +77,7 @@ describe('a node with its archive in SeaweedFS', function () {
     }))
     await cluster.call('alpha', 'event.submit', { event: repeated, wait: 'final' })
     ids = await load(cluster, 96)
-    await until(async () => (await archiveOf(cluster)).segments >= 3, STEP_MS)
+    await until(async () => (await archiveOf(cluster)).segments >= segments + 3, STEP_MS)
   })
   after(async () => {
     await cluster?.close()
@@ -119,6 +119,7 @@ describe('a node with its archive in SeaweedFS', function () {
       return segments > before + 1 && problem === undefined && lostSegments === 0
     }, STEP_MS)
     await untilReadable(ids[0])
+    await cluster.assertPast('alpha')
     await operator.succeed(
       `qat prove ${ids[1]} --out proof --policy policy && qat verify proof --policy policy`,
     )
@@ -142,11 +143,13 @@ describe('a node with its archive in SeaweedFS', function () {
 
   it('restores a deleted segment from its peers', async () => {
     const bucket = await openBlobStore(ADDRESS)
-    const [, lost] = await listSegments(bucket)
+    // The first one has tombstones.
+    const [lost] = await listSegments(bucket)
     await bucket.remove(segmentPath(lost))
     await restart()
     await until(async () => (await archiveOf(cluster)).restoredSegments === 1, STEP_MS)
-    assert.deepEqual((await listSegments(bucket))[1], lost)
+    // A peer's tombstones have another time, and so the segment has another hash.
+    assert.deepEqual({ ...(await listSegments(bucket))[0], hash: lost.hash }, lost)
     for (const id of ids) await get(id)
   })
 
