@@ -42,7 +42,8 @@ const EXPECTED = {
   'Webhook connectors': Object.keys(CONNECTORS),
   'Collected logs': Object.keys(KINDS),
   'Other sources': [
-    ...directoriesIn('node/sources', 'webhooks', 'collector'),
+    ...directoriesIn('node/sources', 'webhooks', 'collector', 'common'),
+    ...directoriesIn('node/sources/webhooks', 'commands', 'connectors', 'delivery', 'otlp'),
     ...files('node/sources/**/*-stream.ts').map((path) => basename(path, '-stream.ts')),
   ],
   Sinks: [

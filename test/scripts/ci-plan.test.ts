@@ -121,6 +121,7 @@ describe('a landing run', function () {
       'node/web/dashboard/app.tsx': ['browser'],
       'src/crypto/assembly/ml-dsa.ts': ['verifiers'],
       'docs/operations/ceremony.md': ['ceremony'],
+      'docs/guides/auditor.md': ['ceremony', 'manual'],
       'integrations/go/go.mod': ['go', 'verifiers'],
       'integrations/python/pyproject.toml': ['quantum', 'verifiers'],
       'consensus/spec/ordering.qnt': ['consensus'],
@@ -128,12 +129,7 @@ describe('a landing run', function () {
     for (const [file, names] of Object.entries(cases)) {
       for (const name of names) assert.ok(concerned(file).includes(name), `${file}: ${name}`)
     }
-    assert.deepEqual(concerned('docs/glossary.md').sort(), [
-      'ceremony',
-      'install',
-      'install-matrix',
-      'package',
-    ])
+    assert.deepEqual(concerned('docs/glossary.md').sort(), ['install', 'install-matrix', 'package'])
   })
 
   it('begins its optional suites with the one that is closest to the change', () => {

@@ -3,11 +3,9 @@ import assert from 'node:assert/strict'
 import { addressIn, textAt } from '../../../node/capture/members.ts'
 import { eventOf } from '../../../node/sources/common/event.ts'
 import { pick, pickPaths, timeOf } from '../../../node/sources/common/fields.ts'
+import { kubernetesHappening } from '../../../node/sources/common/kubernetes-record.ts'
 import { github } from '../../../node/sources/webhooks/connectors/github.ts'
-import {
-  kubernetesAudit,
-  kubernetesHappening,
-} from '../../../node/sources/webhooks/connectors/kubernetes-audit.ts'
+import { kubernetesAudit } from '../../../node/sources/webhooks/connectors/kubernetes-audit.ts'
 import { RECORDS_MAX } from '../../../node/sources/webhooks/delivery/records.ts'
 import { verify } from '../../../node/sources/webhooks/delivery/schemes.ts'
 import { readEvent } from '../../../src/ledger/event.ts'
