@@ -44,6 +44,8 @@ const METER = `data:text/javascript,${encodeURIComponent(
 
 interface Cost {
   readonly ms: number
+  /** Of the first round, in which the node has kept no proofs yet. */
+  readonly firstMs: number
   readonly cpuMs: number
   readonly rssMB: number
 }
@@ -75,16 +77,17 @@ async function gates(options: Options): Promise<void> {
     const few = await measure(FEW_EVENTS, options, scratch, onClose, line)
     const many = await measure(events, options, scratch, onClose, line)
     const rowsOf = (count: number, costs: Record<string, Cost>) =>
-      Object.entries(costs).map(([name, { ms, cpuMs, rssMB }]) => [
+      Object.entries(costs).map(([name, { ms, firstMs, cpuMs, rssMB }]) => [
         name,
         count,
-        ...[ms, cpuMs, rssMB].map((each) => round(each)),
+        ...[ms, firstMs, cpuMs, rssMB].map((each) => round(each)),
       ])
     await conclude({
       name: 'bench-gates',
       figures: {
         events,
         gateMs: round(many.gate.ms),
+        gateFirstMs: round(many.gate.firstMs),
         gateRssMB: round(many.gate.rssMB),
         reportMs: round(many.report.ms),
         reportRssMB: round(many.report.rssMB),
@@ -95,7 +98,7 @@ async function gates(options: Options): Promise<void> {
       tables: [
         {
           title: 'Commands',
-          columns: ['command', 'unrelated events', 'ms', 'CPU ms', 'peak MB'],
+          columns: ['command', 'unrelated events', 'ms', 'first ms', 'CPU ms', 'peak MB'],
           rows: [...rowsOf(FEW_EVENTS, few), ...rowsOf(events, many)],
         },
       ],
@@ -165,7 +168,7 @@ async function measure(
 
 /** The median times and the highest memory of a command, which must succeed. */
 async function costOf(argsOf: (round: number) => string[]): Promise<Cost> {
-  const costs: Cost[] = []
+  const costs: Omit<Cost, 'firstMs'>[] = []
   for (let i = 0; i < ROUNDS; i++) {
     const beganMs = performance.now()
     // Without a PATH, a report finds no browser to print a PDF with.
@@ -178,6 +181,7 @@ async function costOf(argsOf: (round: number) => string[]): Promise<Cost> {
   }
   return {
     ms: spread(costs.map(({ ms }) => ms)).p50,
+    firstMs: costs[0]!.ms,
     cpuMs: spread(costs.map(({ cpuMs }) => cpuMs)).p50,
     rssMB: highest(costs.map(({ rssMB }) => rssMB)),
   }

@@ -1,4 +1,6 @@
 /** Answers questions about a period from the files of its epochs, one page at a time. */
+import { toHex, utf8 } from '../../../src/bytes.ts'
+import { sha256 } from '../../../src/crypto/hash.ts'
 import { formatInstant, type JsonObject } from '../../../src/json.ts'
 import { type EpochRecord, epochRecordToJson } from '../../../src/ledger/epoch-record.ts'
 import type { RowSource } from '../../../src/ledger/epoch-rows.ts'
@@ -17,8 +19,10 @@ import type { RowStore } from './row-store.ts'
  * page while the node makes the next.
  */
 const PAGE = { epochs: 64, bytes: 1_048_576, ms: 2_000 }
-/** What reading an epoch costs beyond its result, in bytes. */
-const EPOCH_COST = 16_384
+/** Every gate asks the same about the whole past. So small proofs are kept, if a call is about this many epochs or more. */
+const KEPT = { epochs: 16, chars: 8_192 }
+/** What an epoch costs beyond its result, in bytes: finding it, and making its proof unless that was kept. */
+const EPOCH_COST = { found: 4_096, proved: 12_288 }
 /** What each further step of a few milliseconds costs, in bytes. */
 const STEP_COST = 131_072
 /** Rows of one epoch that all lookups of a call may test: a few seconds. One lookup tests about 65,536 at most. */
@@ -58,30 +62,40 @@ export class Prover {
     if (!newest || !first) return { ...extent, epochs: [], gone: [] }
     const last = (await leaves.find(({ after }) => after >= to)) ?? newest
     const range = [Math.max(first.record.number, next ?? 0), last.record.number] as const
-    return { ...extent, ...(await this.#epochs(questions, ...range, onRead)) }
+    const isKept = last.record.number - first.record.number >= KEPT.epochs
+    return { ...extent, ...(await this.#epochs(questions, ...range, isKept, onRead)) }
   }
 
   async #epochs(
     questions: readonly Question[],
     first: number,
     last: number,
+    isKept: boolean,
     onRead: OnRead,
   ): Promise<Pick<Page, 'epochs' | 'gone' | 'leaf' | 'next'>> {
     const { clock, epochs: ledger } = this.#ports
     const [epochs, gone] = [[] as JsonObject[], [] as JsonObject[]]
     const endMs = clock.elapsed() + PAGE.ms
+    const asked = toHex(sha256(utf8(JSON.stringify(questions))))
     let leaf: RecordedEpoch | undefined
     let [number, bytes] = [first, 0]
     while (number <= last) {
       const recorded = (await ledger.leaves.recorded(number++))!
       const { record } = recorded
-      const proof = await this.#rows.use(record, (rows) =>
-        inTurns(clock, paidSteps(verifiedProof(record, rows, questions), onRead)),
-      )
-      onRead(EPOCH_COST)
+      const proof = await this.#rows.use(record, async (rows) => {
+        const key = `${record.number} ${asked}`
+        const known = this.#rows.proofs.get(key)
+        if (known !== undefined) return known
+        onRead(EPOCH_COST.proved)
+        const made = await inTurns(clock, paidSteps(verifiedProof(record, rows, questions), onRead))
+        const text = JSON.stringify(epochProofToJson(made))
+        if (isKept && text.length <= KEPT.chars) this.#rows.proofs.set(key, text)
+        return text
+      })
+      onRead(EPOCH_COST.found)
       if (proof) {
-        epochs.push(epochProofToJson(proof))
-        bytes += JSON.stringify(epochs.at(-1)).length
+        epochs.push(JSON.parse(proof))
+        bytes += proof.length
         leaf = recorded
       } else gone.push(epochRecordToJson(record))
       if (number - first >= PAGE.epochs || bytes >= PAGE.bytes || clock.elapsed() >= endMs) break

@@ -6,6 +6,7 @@ import { errorMessage, isSendersFault } from '../../../src/errors.ts'
 import { OpenEpoch } from '../../../src/ledger/epoch.ts'
 import { type EpochRecord, epochRecordHash } from '../../../src/ledger/epoch-record.ts'
 import { ServiceError } from '../../kernel/service.ts'
+import { BoundedMap } from '../../platform/bounded-map.ts'
 import { inTurns, nextTurn } from '../../platform/clock.ts'
 import { SerialQueue } from '../../platform/serial-queue.ts'
 import { systemCode } from '../../platform/system-code.ts'
@@ -14,6 +15,9 @@ import { KeptRows } from './kept-rows.ts'
 import type { Ports } from './ports.ts'
 import { closeToFile, RowsFile } from './rows-file.ts'
 
+/** Enough for the three passes of a gate over two years of daily epochs, and a little more. */
+const PROOFS_KEPT = 2_560
+
 export class RowStore {
   readonly #ports: Ports
   readonly #signal: AbortSignal
@@ -21,6 +25,8 @@ export class RowStore {
   readonly #writes = new SerialQueue()
   /** One at a time, because each holds a whole epoch in memory. */
   readonly #restores = new SerialQueue()
+  /** Verified proofs from these files, as JSON, by epoch and questions. They go when any rows go. */
+  readonly proofs = new BoundedMap<string, string>(PROOFS_KEPT)
   /** Files since the start, for metrics. */
   readonly counts = { corrupt: 0, rebuilt: 0, fetched: 0 }
 
@@ -140,8 +146,9 @@ export class RowStore {
 
   async #drop(number: number): Promise<void> {
     const { directory } = this.#ports
-    if (directory.numbers('rows').has(number) && (await this.#isDropped(number)))
-      await directory.remove(number, 'rows')
+    if (!directory.numbers('rows').has(number) || !(await this.#isDropped(number))) return
+    await directory.remove(number, 'rows')
+    this.proofs.clear()
   }
 
   async #isDropped(number: number): Promise<boolean> {
