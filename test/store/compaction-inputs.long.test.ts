@@ -23,7 +23,12 @@ describe('the predicted inputs of compactions', function () {
   before(async () => {
     dir = await mkdtemp(join(tmpdir(), 'qat-compactions-'))
     const sizes = { writeBufferSize: 32 * MIB, maxFileSize: TABLE_BYTES_MAX }
-    level = new ClassicLevel(dir, { keyEncoding: 'view', valueEncoding: 'view', compression: false, ...sizes })
+    level = new ClassicLevel(dir, {
+      keyEncoding: 'view',
+      valueEncoding: 'view',
+      compression: false,
+      ...sizes,
+    })
     await level.open()
   })
   after(() => level.close().finally(() => rm(dir, { recursive: true })))
@@ -32,7 +37,8 @@ describe('the predicted inputs of compactions', function () {
   const isSettled = () => {
     const { tables } = readManifest(dir)
     const at = (number: number) => tables.filter((table) => table.level === number)
-    const isFull = (number: number) => at(number).reduce((sum, { bytes }) => sum + bytes, 0) >= 10 ** number * MIB
+    const isFull = (number: number) =>
+      at(number).reduce((sum, { bytes }) => sum + bytes, 0) >= 10 ** number * MIB
     return at(0).length < 4 && ![1, 2, 3].some(isFull)
   }
 
@@ -49,7 +55,11 @@ describe('the predicted inputs of compactions', function () {
       const sorted = keys.map(toBinary).sort()
       const before = readManifest(dir)
       const range = { smallest: sorted[0], largest: sorted.at(-1) }
-      const predicted = compactionInputs(before, { bytes: VALUES_EACH * (VALUE.length + 80), tables: 1, keys: range })
+      const predicted = compactionInputs(before, {
+        bytes: VALUES_EACH * (VALUE.length + 80),
+        tables: 1,
+        keys: range,
+      })
       await level.compactRange(new Uint8Array(0), new Uint8Array(0))
       await until(isSettled, 120_000)
       const left = new Set(readManifest(dir).tables.map(({ number }) => number))
@@ -64,7 +74,10 @@ describe('the predicted inputs of compactions', function () {
       allTables += before.tables.length
     }
     if (process.env.QAT_FLUSHES) console.log({ replacedAt, predictedTables, allTables })
-    assert.ok(replacedAt.slice(0, 4).every((count) => count > 0), `tables replaced by level: ${replacedAt}`)
+    assert.ok(
+      replacedAt.slice(0, 4).every((count) => count > 0),
+      `tables replaced by level: ${replacedAt}`,
+    )
     assert.ok(predictedTables < allTables / 2, 'the prediction leaves most tables out')
   })
 })
