@@ -237,7 +237,7 @@ async function startOnce(
       throw new FolderError('still-member', message, { dir })
     }
     const outbox = await Outbox.open({
-      kv: parts.records,
+      kv: store.records,
       gateway: keys.gateway,
       clock: systemClock,
       random: Math.random,
@@ -358,7 +358,7 @@ async function startOnce(
     for (const { start } of opened) await start?.(stopWork.signal)
     const { follow } = kernel
     const size = () => store.tip.size
-    const followers = new Followers({ kv: parts.records, clock: systemClock, logger, follow, size })
+    const followers = new Followers({ kv: store.records, clock: systemClock, logger, follow, size })
     closers.push(() => followers.stop())
     const runFollowers = () =>
       followers.run(

@@ -169,6 +169,8 @@ export interface StoreOptions {
 export class LedgerStore {
   /** Their reads do not report to `onCorruptRead`. */
   readonly parts: StoreParts
+  /** For the outbox and cursors. A write waits for a reopening, which refuses those to `parts.records`. */
+  readonly records: Pick<Kv, 'get' | 'range' | 'write'>
   readonly log: RaftLog
   readonly chain: AppliedChain
   readonly values: ValueList
@@ -193,6 +195,7 @@ export class LedgerStore {
 
   private constructor(given: StoreParts, genesis: Genesis, reserveBytes: number) {
     this.parts = given
+    this.records = { ...given.records, write: (records, sync) => given.write({ records }, sync) }
     this.indexes = given.index.files
     this.archive = given.archive
     this.#reserveBytes = reserveBytes

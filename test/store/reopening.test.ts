@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { LedgerStore } from '../../node/store/ledger-store.ts'
 import { openStoreDirectory } from '../../node/store/open-store.ts'
+import { outboxKey } from '../../node/store/records/keys.ts'
 import { Archiver } from '../../node/store/transfer/archiver.ts'
 import { passTurns } from '../support/turns.ts'
 import { fillStore, makeChain } from './fixture.ts'
@@ -63,5 +64,11 @@ describe('a store with an archive that is being reopened', () => {
     await whileReading('state', prune)
     await archiver.freeNext()
     assert.ok(await isPruned())
+  })
+
+  it('lets an event for the outbox wait, because not every caller repeats one', async () => {
+    const [key, value] = [outboxKey('/ada', 'event'), Uint8Array.of(1)]
+    await whileReading('state', () => store.records.write([{ key, value }], true))
+    assert.deepEqual([...(await store.records.get(key))], [1])
   })
 })
