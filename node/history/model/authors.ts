@@ -43,12 +43,14 @@ export function editorsOf(
 }
 
 /** The forge has merged into the branch what was then the base of a request for it. Who asked for that has written no code. */
-function isUpdate(records: Records, push: RecordedEvent, { events }: ChangeRequest): boolean {
-  const merged = push.facts?.push?.mergedBranch
+function isUpdate(records: Records, push: RecordedEvent, request: ChangeRequest): boolean {
+  const { mergedBranch: merged, commits } = push.facts?.push ?? {}
   if (merged === undefined) return false
+  // Only the commits tell whose code has come from a former base.
+  if (commits === undefined && merged !== finalBase(request)) return false
   const hasBase = ({ facts, reporter }: RecordedEvent) =>
     reporter === push.reporter && [facts?.request?.base, facts?.request?.formerBase].includes(merged)
-  return events.some(hasBase) || records.ofCommit(push.commit!).some(hasBase)
+  return request.events.some(hasBase) || records.ofCommit(push.commit!).some(hasBase)
 }
 
 /** Whether somebody else than these authors has approved a request. */
@@ -137,11 +139,15 @@ export function authorsOf(
     }
     for (const push of merge ? [own] : [first, own]) {
       if (!push?.facts?.push) continue
-      const { before, commits: added = [] } = push.facts.push
+      const { before, commits: added = [], mergedBranch } = push.facts.push
       if (before !== undefined) commits.add(before)
-      // What came from a former base has authors, too.
-      if (base !== undefined && push.facts.push.mergedBranch === base) continue
+      if (base !== undefined && mergedBranch === base) continue
       const fromBase = takenFromBase(added)
+      // What came from a former base has authors, too. That branch may be unprotected, so its merges answer for nothing.
+      for (const each of mergedBranch === undefined ? [] : added) {
+        const made = fromBase.has(each) ? undefined : records.mergeOf(each, isEarlier)
+        if (made && !isInBase(made)) authors.push(...broughtBy(made))
+      }
       // One push of a merge queue brings several merges.
       for (const each of added)
         if (!fromBase.has(each) && (!merge || records.mergeOf(each, isEarlier))) commits.add(each)
