@@ -110,10 +110,10 @@ export function publicError(error: unknown): RpcError | undefined {
   return rpcError(name, error.message, { ...retry, ...error.facts, code: error.code })
 }
 
-/** The node reports the corruption itself. Its files stay private, and clients of every release retry this code. */
+/** Only the log says what is corrupt. The node's files stay private, and clients of every release retry this code. */
 function corruptRead(): RpcError {
   const message =
-    'This node\'s copy is corrupt. Ask another node, or try again when it is repaired: "qat status" shows whether it is.'
+    "This node's copy is corrupt. Ask another node, or try again when it is repaired. The node's log says what is corrupt."
   return rpcError('unavailable', message, { retryAfterMs: RETRY_AFTER_MS, reason: 'store-damaged' })
 }
 

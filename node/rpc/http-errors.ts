@@ -1,5 +1,5 @@
 /** Requests that fail at the HTTP level, before a call runs: a status, and a JSON-RPC error as the body. */
-import { errorMessage } from '../../src/errors.ts'
+import { errorCode, errorMessage } from '../../src/errors.ts'
 import { internalError, publicError, type RpcError, rpcError } from '../api/errors.ts'
 
 export const JSON_TYPE = 'application/json; charset=utf-8'
@@ -55,6 +55,7 @@ export function httpError(
   bodyBytesMax: number,
   onInternalError: (method: string, error: unknown) => string,
 ): { readonly status: number; readonly error: RpcError } {
+  if (errorCode(thrown) === 'store-damaged') onInternalError('none', thrown)
   const error = publicError(thrown)
   if (error !== undefined) return { status: statusOf(error.code), error }
   const status = frameworkStatus(thrown)

@@ -95,6 +95,16 @@ describe('JSON-RPC errors', () => {
     assert.ok(again.result, 'the node stays up')
   })
 
+  it('corruption may be retried, and only the log says what is corrupt', async () => {
+    const corrupt = new QatError('store-damaged', 'A tile of the tree is missing.')
+    const server = await startServer({ checkpoint: throws(corrupt) })
+    const { error } = await call(server.url, 'checkpoint.get')
+    await server.close()
+    assert.equal(error.code, -32005)
+    assert.doesNotMatch(JSON.stringify(error), /tile/)
+    assert.match(server.logged.join(), /A tile of the tree is missing/)
+  })
+
   it('a result that is not JSON is an internal error', async () => {
     const server = await startServer({ view: () => ({ policy: 1n as unknown as string }) })
     const { error } = await call(server.url, 'policy.get')
