@@ -22,7 +22,7 @@ const WATCHED = [
   `${FILES.evidence}/*.json`,
 ]
 
-/** A named file may hold a password. So few digits of its hash still find corruption, but cannot confirm a guess. */
+/** A named file may hold a password. So few digits of its hash still find corruption, but reveal little of a strong one. */
 const NAMED_DIGITS = 4
 
 export const CHANGED_UNNOTICED = 'has changed although its modification time has not'
