@@ -30,6 +30,8 @@ class Team {
   readonly shell: GuideShell
   /** Commands of the page that it has run. */
   count = 0
+  /** What they have printed. */
+  transcript = ''
 
   constructor(name: string) {
     this.name = name
@@ -43,6 +45,7 @@ class Team {
       const command = fill(each).replace(/ledger\.(\w+)\.example/g, (_, name) => network.host(name))
       this.count++
       printed = command === 'qat status' ? await this.repeat(command) : await this.shell.run(command)
+      this.transcript += printed
     }
     return printed
   }
@@ -75,7 +78,7 @@ const urlOf = ({ name }: Team) => `https://${network.host(name)}:8480`
 const fingerprintIn = (printed: string) => /(?:[0-9a-f]{8} ){7}[0-9a-f]{8}/.exec(printed)![0]
 const done = (what: string) => process.stdout.write(`done: ${what}\n`)
 
-async function found(): Promise<string> {
+async function found(): Promise<{ fingerprint: string; genesis: string }> {
   const hosting = Promise.withResolvers<void>()
   const hosted = alpha.follow(1, (command) => {
     if (command.includes('ceremony host')) hosting.resolve()
@@ -96,7 +99,10 @@ async function found(): Promise<string> {
   )
   for (const status of statuses) assert.match(status, /It matches the trust policy/)
   assert.equal(new Set(statuses.map(fingerprintIn)).size, 1)
-  return fingerprintIn(statuses[0]!)
+  return {
+    fingerprint: fingerprintIn(statuses[0]!),
+    genesis: /^Genesis +([0-9a-f]{64})/m.exec(alpha.transcript)![1]!,
+  }
 }
 
 async function release(): Promise<void> {
@@ -126,6 +132,28 @@ async function checkRights(): Promise<void> {
   assert.ok(members.includes(urlOf(alpha)) && !members.includes('http://'), members)
 }
 
+/** Three admins sign the file that charlie has prepared, by the commands that were printed for it. */
+async function signAndSubmit(steps: string): Promise<void> {
+  const [sign, file] = /qat ledger member sign (\S+) .*/.exec(steps)!
+  for (const team of [alpha, delta, charlie]) {
+    if (team !== charlie) await charlie.send(file!, team)
+    await team.shell.run(sign.replace('KEY', 'ledger/admin.key'))
+    if (team !== charlie) await team.send(file!, charlie)
+  }
+  await charlie.shell.run(/qat ledger member submit .*/.exec(steps)![0])
+}
+
+/** Charlie adds a second node, by the next steps that `qat node join` prints. */
+async function addNode(genesis: string): Promise<void> {
+  const { shell } = charlie
+  const steps = await shell.run(
+    `qat node join --genesis-id ${genesis} --dir spare --name spare --team charlie --host $HOST --peer-port 9481 --rpc-port 8481`,
+  )
+  await shell.run(`${/qat start --dir \S+/.exec(steps)![0]} > spare.log 2>&1 &`)
+  await signAndSubmit(await shell.run(/qat ledger member add .*/.exec(steps)![0]))
+  await charlie.repeat('curl -sf http://127.0.0.1:8481/readyz')
+}
+
 /** Three admins admit a submitter, by the commands that the first one is shown. */
 async function admit(fingerprint: string): Promise<void> {
   const { shell } = charlie
@@ -136,16 +164,8 @@ async function admit(fingerprint: string): Promise<void> {
     "qat ledger member record --kind submitter --name signer --team web --key ci.jwk --source '*' --type '*' > ci.json",
   )
   const steps = await shell.run('qat ledger member add ci.json --out change.json')
-  const [sign, submit] = ['sign', 'submit'].map(
-    (verb) => new RegExp(`qat ledger member ${verb} .*`).exec(steps)![0],
-  )
   await delta.shell.run('qat policy unpin payments')
-  for (const team of [alpha, delta, charlie]) {
-    if (team !== charlie) await charlie.send('change.json', team)
-    await team.shell.run(sign!.replace('KEY', 'ledger/admin.key'))
-    if (team !== charlie) await team.send('change.json', charlie)
-  }
-  await shell.run(submit!)
+  await signAndSubmit(steps)
   await shell.run('qat log --require --key ci.key --type hello --subject web')
   const status = await shell.run('qat status')
   assert.equal(fingerprintIn(status), fingerprint)
@@ -213,13 +233,15 @@ async function revoke(): Promise<void> {
 }
 
 try {
-  const fingerprint = await found()
+  const { fingerprint, genesis } = await found()
   done('ceremony')
   await release()
   done('pipeline')
   await checkRights()
   await admit(fingerprint)
   done('membership change')
+  await addNode(genesis)
+  done('new node')
   await revoke()
   done('revocation')
   await followGuides()
