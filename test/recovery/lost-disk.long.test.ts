@@ -227,12 +227,15 @@ describe('a node that forgot', function () {
       await until(async () => takesPart() && (await keys())[0] !== first[0])
       const second = await keys()
       await keep('second')
+      const sequenceAt = async (name: string) =>
+        (await cluster.call<{ sequence: number }>(name, 'membership.get')).sequence
+      const rotated = await sequenceAt('alpha')
       await cluster.stop('alpha')
       await rm(folder('store'), { recursive: true })
       await putBack('first')
       await cluster.start('alpha')
-      const bravo = () => cluster.running('bravo').status()
-      await until(() => recovers() && status().finalSize === bravo().finalSize)
+      // Under former keys it gets no blocks after that change, such as the first one of a new leader.
+      await until(async () => recovers() && (await sequenceAt('alpha').catch(() => -1)) >= rotated)
       await cluster.stop('alpha')
       await putBack('second')
       await cluster.start('alpha')
