@@ -35,7 +35,7 @@ export const MEANINGS = {
   list: {
     means:
       'This list of the files is wrong, and the files themselves agree with their manifest. No record is lost.',
-    mend: 'Start the node, which writes the list again when it stops.',
+    mend: 'Nothing. This check has written the list again, as a node does when it stops.',
   },
   genesis: {
     means: 'Nothing in the ledger can be verified without its first block.',

@@ -68,9 +68,10 @@ export async function runTrial(sample, seed: number) {
         fetch: async (from) => answerFrom(sample.peer, await sample.peer.certificates.newest(), from),
         keys: ['ada'],
       })
+      // The first check has already replaced a wrong STOPPED, which leaves nothing to repair.
       // What the repair could not restore must be reported: by the mark of the store, or by a finding.
       const mayDiffer = (question: string) =>
-        (/^(?:promise|queue|certificate)/.test(question) && repair.recovering) ||
+        (/^(?:promise|queue|certificate)/.test(question) && repair?.recovering) ||
         (question.startsWith('queue') && findings.count('pending') > 0) ||
         (question === 'certificate' && findings.count('certificate') > 0)
       await withNode((node) => compare(node, mayDiffer))
