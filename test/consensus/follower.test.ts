@@ -66,6 +66,12 @@ describe('a follower', () => {
     })
   }
 
+  it('takes no block on top of a predecessor in whose place it has another', () => {
+    const node = onBase()
+    node.step('b', append(3, next, [block(next, 3, '', 'b')]))
+    deepEqual([replies(node).map(({ kind }) => kind), node.tail.hash], [['append-reject'], old.hash])
+  })
+
   it('rejects a second block of the term at a height', () => {
     const node = onBase()
     node.step('b', append(3, one, [next]))

@@ -243,6 +243,23 @@ describe('a validator whose peers are silent', () => {
       }
     })
 
+    it('does not count such a line that came before the time was known', async () => {
+      let latestMs: number | undefined
+      const here = await certifying({ clocks: { sealTime: () => TIME, latest: () => latestMs } })
+      const { certifier } = here
+      const { lineOf, note } = linesFor(here)
+      certifier.startRound()
+      await certifier.idle()
+      assert.equal(await certifier.receive(note(await lineOf('bob', SECONDS + 86_400)), 'bob'), 'accept')
+      latestMs = TIME
+      await certifier.receive(note(await lineOf('cleo', SECONDS)), 'cleo')
+      await certifier.idle()
+      assert.equal(certifier.note, undefined)
+      await certifier.receive(note(await lineOf('dan', SECONDS)), 'dan')
+      await certifier.idle()
+      assert.ok(certifier.note)
+    })
+
     it('cosigns nothing because of a log line with such a time', async () => {
       const here = await certifying()
       const { lineOf, note } = linesFor(here)

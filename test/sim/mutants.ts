@@ -32,7 +32,7 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'consensus/follower.ts',
     find: 'if (!log.has(prev)) {',
     replace: 'if (log.at(prev.height) === undefined) {',
-    flags: ['--liars', '0'],
+    suite: 'test/consensus/follower.test.ts',
   },
   {
     why: 'truncates what it already has, committed blocks included',
@@ -105,6 +105,20 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'node/ledger/finality/certifier.ts',
     find: 'if (!this.#policies.isSatisfied({ checkpoint, lines })) return',
     replace: 'if (!this.#policies.hasLogLine({ checkpoint, lines })) return',
+    also: [
+      {
+        file: 'node/ledger/finality/certifier.ts',
+        find: 'if (!this.#policies.isSatisfied(round)) return',
+        replace: '',
+      },
+    ],
+  },
+  {
+    why: 'counts a cosignature with an impossible time towards the quorum',
+    file: 'node/ledger/finality/certifier.ts',
+    find: 'if (!this.#policies.isSatisfied({ checkpoint, lines })) return',
+    replace: 'if (!this.#policies.hasLogLine({ checkpoint, lines })) return',
+    suite: 'test/node/certifier.test.ts',
   },
   {
     why: 'takes pulled blocks without checking them',
