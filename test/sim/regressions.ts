@@ -7,6 +7,11 @@ import type { Order } from './fleet.ts'
 type Regression = Order & { readonly found: string }
 
 const FOUND: readonly Regression[] = [
+  ...[100_751, 101_059, 101_064].map((seed) => ({
+    seed,
+    options: { only: 'store' } as const,
+    found: 'The repair of a pruned block waited for the index, and the rebuild of the index for that block.',
+  })),
   {
     seed: 26,
     options: { liars: 0 },

@@ -1,6 +1,5 @@
 /** Finds the present version of index records. Reads throw CorruptFile if a part that may have the record is unreadable. */
-import type { Binary, Span } from '../base/coding.ts'
-import { type Page, pageOf, type RecordReader } from '../base/coding.ts'
+import { type Binary, type Page, pageOf, type RecordReader, type Span } from '../base/coding.ts'
 import type { Amendments } from './amendments.ts'
 import { hashOf, type KeyHash } from './filter.ts'
 import type { Part } from './part.ts'

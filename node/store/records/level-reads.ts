@@ -1,6 +1,5 @@
 /** The reading half of a Kv, over the layers of a store. */
-import type { RecordReader } from '../base/coding.ts'
-import { type Binary, fromBinary, type Span, toBinary } from '../base/coding.ts'
+import { type Binary, fromBinary, type RecordReader, type Span, toBinary } from '../base/coding.ts'
 import type { CorruptFile } from '../base/corrupt-file.ts'
 import { type QuickReads, quickReads } from '../base/quick-reads.ts'
 import type { Reads } from './kv.ts'

@@ -5,8 +5,7 @@ import { decodePaced, unlessCorrupt } from '../base/paced-reads.ts'
 import type { AppliedChain } from '../chain/applied-chain.ts'
 import { cursorKey } from '../records/keys.ts'
 import { ScrubPass } from './scrub-pass.ts'
-import type { ScrubbedParts } from './tombstone-check.ts'
-import { hasOwnTombstones } from './tombstone-check.ts'
+import { hasOwnTombstones, type ScrubbedParts } from './tombstone-check.ts'
 
 const CURSOR = cursorKey('store', 'scrub')
 

@@ -1,5 +1,6 @@
 /** The hash of a block covers neither which entries are pruned nor the fields of their tombstones. This checks those of a peer's copy. */
 import { equalBytes } from '../../../src/bytes.ts'
+import { errorCode } from '../../../src/errors.ts'
 import type { Block } from '../../../src/ledger/block.ts'
 import {
   justifies,
@@ -36,7 +37,10 @@ export async function hasOwnTombstones(
     if (!justifies(decisions.get(decision), tombstone, time, nowMs)) return false
     // Invented names could give a tombstone the size of an entry.
     if (new Set(names.map(String)).size !== names.length) return false
-    if ((await index.events(names)).some((found) => found !== firstIndex + place)) return false
+    // A lost part of the index may be waiting for this very block. No signed entry is as small as 100 names.
+    const maySkip = (error: unknown) => errorCode(error) === 'store-failed' && names.length <= 100
+    const found = await index.events(names).catch((error) => (maySkip(error) ? [] : Promise.reject(error)))
+    if (found.some((each) => each !== firstIndex + place)) return false
   }
   return true
 }

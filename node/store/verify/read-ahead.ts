@@ -6,8 +6,7 @@
 import type { ChainState } from '../../../src/ledger/chain.ts'
 import { checkRules, RULES } from '../../../src/ledger/rules.ts'
 import type { Sifted } from '../records/sift.ts'
-import type { Inspection, Inspector, Place } from './block-inspector.ts'
-import { claimedPlace } from './block-inspector.ts'
+import { claimedPlace, type Inspection, type Inspector, type Place } from './block-inspector.ts'
 
 /** Bounds the work that a restart throws away when blocks are small. */
 const BLOCKS_MAX = 256

@@ -77,7 +77,7 @@ class StoreSimulation implements Surroundings {
   readonly #lines: string[] = []
   /** The paths of the files that a fault has corrupted. */
   readonly #corrupted = new Set<string>()
-  /** A node cannot repair both a lost index file and a lost block with tombstones by itself. A seed has one of them. */
+  /** Whether index files are corrupted, and not blocks with tombstones. A crash may still bring both faults together. */
   readonly #losesIndex: boolean
   #machine: Machine | undefined
   #doom: { changes: number; power: boolean } | undefined
