@@ -68,19 +68,26 @@ export async function findLeaves(
         for (; at < last; at++) take({ ...decodeLeaf(bundle[at % TILE_WIDTH]!), index: at })
       } catch (error) {
         if (errorCode(error) !== 'pruned-block') throw error
-        if (node && allowed) await readSingly(node, allowed.seal.height + 1, last)
+        if (node && allowed) await readSingly(node, allowed, last)
         else skipTo(last)
       }
     }
   }
 
   /** The bundle with the newest tombstone also has later blocks, which may be of any age. */
-  async function readSingly(node: NodeReader, firstHeight: number, end: number): Promise<void> {
-    for (let height = firstHeight; at < end; height++) {
-      const next = endOf(await node.sealAt(height))
+  async function readSingly(node: NodeReader, allowed: Allowed, end: number): Promise<void> {
+    for (let height = allowed.seal.height + 1; at < end; height++) {
+      const seal = await node.sealAt(height)
+      const next = endOf(seal)
       const indexes = Array.from({ length: Math.max(0, Math.min(end, next - 1) - at) }, (_, i) => at + i)
-      const read = await Promise.all(indexes.map(async (index) => ({ ...(await node.leaf(index)), index })))
-      for (const leaf of read) take(leaf)
+      try {
+        const read = await Promise.all(indexes.map(async (index) => ({ ...(await node.leaf(index)), index })))
+        for (const leaf of read) take(leaf)
+      } catch (error) {
+        // The node may have pruned more since it was asked.
+        if (errorCode(error) !== 'pruned' || !allowed.allows(seal.time)) throw error
+        isComplete = false
+      }
       at = Math.max(at, Math.min(end, next))
     }
   }
