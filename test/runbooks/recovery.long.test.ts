@@ -12,7 +12,7 @@ import { changeSettings } from '../../scripts/support/settings.ts'
 import { event, until } from '../support/cluster.ts'
 import { freePorts } from '../support/free-ports.ts'
 import { Operator } from '../support/operator.ts'
-import { envOf, startUsedLedger, type UsedLedger } from '../support/used-ledger.ts'
+import { envOf, startUsedLedger, type UsedLedger, untilArchived } from '../support/used-ledger.ts'
 
 const STEP_MS = 120_000
 const BACKED_UP = ['node.key', 'cosigner.key', 'gateway.key', 'qat.yaml', 'tokens.json', 'genesis.block']
@@ -88,6 +88,8 @@ describe('the procedures for recovery', function () {
 
   it('start a validator that has lost its disk from the archive of another', async () => {
     await begin(4)
+    // An import ends at the archive's last certificate, and a node keeps only one for each minute.
+    await untilArchived(ledger, 'alpha')
     await loseDisk('charlie')
     const node = new NodeProcess(path('charlie'), ['--from-archive', path('alpha', 'archive')])
     processes.push(node)

@@ -161,6 +161,15 @@ async function untilPruned(cluster: TestCluster, name: string, id: string): Prom
   }, STEP_MS)
 }
 
+/** Records entries until a node has archived all present blocks, and with them a checkpoint certificate. */
+export async function untilArchived(cluster: TestCluster, name: string): Promise<void> {
+  const { height } = cluster.running(name).status()
+  await until(async () => {
+    await record(cluster, KEPT, AT_ONCE)
+    return (await archiveOf(cluster, name)).blocks > height
+  }, STEP_MS)
+}
+
 async function archiveOf(cluster: TestCluster, name: string) {
   return (await cluster.call<ClusterStatus>(name, 'cluster.status')).store!.archive!
 }
