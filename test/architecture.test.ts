@@ -85,6 +85,14 @@ const STORE_ENTRIES = [
   'check/api.ts',
 ].map((file) => `/node/store/${file}`)
 
+/** The package's two exports, and what the commands for admins use. */
+const CLIENT_ENTRIES = ['index.ts', 'browser.ts', 'membership/api.ts'].map((file) => `/node/client/${file}`)
+
+/** Library code that only commands and features call. */
+const CLIENT_EXTRAS = ['log-events.ts', 'proof-writer.ts', 'verify-file.ts'].map(
+  (file) => `/node/client/${file}`,
+)
+
 /** Packages that have one home each, so that they can be replaced there. */
 const HOMES = [
   {
@@ -338,6 +346,43 @@ describe('the house', () => {
           .map((specifier) => `${file.path} imports ${specifier}`),
       )
     assert.deepEqual(wrong, [])
+  })
+
+  it('has no file in client/ that its entry points do not reach', () => {
+    const files = new Map(filesBelow('node/client').map((file) => [`/${file.path}`, file]))
+    const reached = new Set([...CLIENT_ENTRIES, ...CLIENT_EXTRAS].filter((path) => files.has(path)))
+    for (const path of reached)
+      for (const each of importsOf(files.get(path)!)) if (files.has(each)) reached.add(each)
+    assert.deepEqual(
+      [...files.keys()].filter((path) => !reached.has(path)),
+      [],
+    )
+  })
+
+  it('has a client that neither parses options nor prints', () => {
+    const pattern = /['"]commander['"]|\bconsole\.|\bprocess\.(?:stdout|stderr|argv|exit)\b/
+    assert.deepEqual(
+      filesBelow('node/client').flatMap((file) => findings(file, pattern)),
+      [],
+    )
+  })
+
+  it('has commands that call nodes only through the typed calls of the client', () => {
+    const pattern = /\/client\/transport\.ts|\bclientOf\b|\bjsonrpc:/
+    const commands = filesBelow('node').filter(({ path }) => COMMAND_FILE.test(path))
+    assert.deepEqual(
+      commands.flatMap((file) => findings(file, pattern)),
+      [],
+    )
+  })
+
+  it('has commands that import client/membership/ only through its entry points', () => {
+    const pattern = /\/client\/membership\/(?!(?:api|present)\.ts)/
+    const commands = filesBelow('node').filter(({ path }) => COMMAND_FILE.test(path))
+    assert.deepEqual(
+      commands.flatMap((file) => findings(file, pattern)),
+      [],
+    )
   })
 
   it('has features that can be removed one by one', () => {

@@ -14,8 +14,8 @@ import {
   readAttestations,
 } from '../capture/attestation/read.ts'
 import { SIGNED_BYTES_MAX } from '../capture/attestation/signed-text.ts'
+import { type CallContext, contextOfCall } from '../capture/context/call-context.ts'
 import { objectsAt } from '../capture/members.ts'
-import { type CallContext, contextOfCall } from '../client/call-context.ts'
 import type { Content } from '../client/content.ts'
 import { hasSecrets, type SecretOptions } from '../client/redact-contents.ts'
 import { inFile, readTextInput } from '../platform/files.ts'

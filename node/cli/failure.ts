@@ -1,7 +1,7 @@
 /** Converts an error to one sentence, a stable code and an exit code. QAT_DEBUG=1 adds stack traces. */
 import { CommanderError } from 'commander'
 import { errorMessage, QatError } from '../../src/errors.ts'
-import { RpcError } from '../client/transport.ts'
+import { RpcError } from '../api/errors.ts'
 import { OperationError } from '../platform/operation-error.ts'
 import { isSystemError } from '../platform/system-code.ts'
 import { printable } from '../platform/text.ts'

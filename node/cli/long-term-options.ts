@@ -1,7 +1,7 @@
 /** The options of `qat verify` that keep a proof valid after the validators' keys are no longer secret. */
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import type { CompromisedKey, Knowledge } from '../client/long-term.ts'
-import { readCheckpointFile, readRootsFile } from '../client/long-term-files.ts'
+import { readCheckpointFile, readRootsFile } from './long-term-files.ts'
 import { fromMs } from './time-options.ts'
 
 export interface LongTermOptions {

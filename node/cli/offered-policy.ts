@@ -6,9 +6,9 @@ import { firstPolicyOf, validatorsFingerprint } from '../../src/light/policy-his
 import { fileHashOf, inGroups, withChangeCount } from '../../src/notes/fingerprint.ts'
 import { type PinnedPolicy, pinnedPolicyOf } from '../client/pinned-policies.ts'
 import { ask, type Target } from '../client/rpc.ts'
-import { genesisOf, verifyOrigin } from '../client/same-ledger.ts'
 import { printable, shellWord } from '../platform/text.ts'
 import { printWarning } from './output.ts'
+import { genesisOf, verifyOrigin } from './same-ledger.ts'
 
 interface Offered {
   /** The policy that the node offers now. */

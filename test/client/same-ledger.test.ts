@@ -1,7 +1,7 @@
 /** Which policies belong to the ledger with a fingerprint. */
 import assert from 'node:assert/strict'
+import { fingerprintMismatch, verifiedFirstPolicy } from '../../node/cli/same-ledger.ts'
 import type { Target } from '../../node/client/rpc.ts'
-import { fingerprintMismatch, verifiedFirstPolicy } from '../../node/client/same-ledger.ts'
 import { toBase64, toHex } from '../../src/bytes.ts'
 import type { Json } from '../../src/json.ts'
 import { createGenesis, type Genesis } from '../../src/ledger/genesis.ts'

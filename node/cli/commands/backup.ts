@@ -7,7 +7,6 @@ import { encodeSyncAnswer } from '../../../src/light/sync.ts'
 import { nodeAddress } from '../../client/connection.ts'
 import { genesisBytes, readReply } from '../../client/replies.ts'
 import { askUntil, type Target } from '../../client/rpc.ts'
-import { syncFrom } from '../../client/sync-source.ts'
 import { useNativeCode } from '../../crypto/native.ts'
 import { opensslSuite } from '../../crypto/openssl.ts'
 import { verifyQueue } from '../../crypto/verify-queue.ts'
@@ -24,6 +23,7 @@ import { type BackupResult, writeBackup } from '../../store/transfer/api.ts'
 import { type GlobalOptions, rpcUnless, tokenOption } from '../options.ts'
 import { printJson, printText } from '../output.ts'
 import { createProgress } from '../progress.ts'
+import { syncFrom } from '../sync-source.ts'
 
 interface Options extends GlobalOptions {
   readonly rpc?: string

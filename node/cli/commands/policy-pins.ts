@@ -21,7 +21,6 @@ import {
 } from '../../client/pinned-policies.ts'
 import { copyTree, treeDirectory } from '../../client/policy-tree.ts'
 import type { Target } from '../../client/rpc.ts'
-import { fingerprintMismatch, verifiedFirstPolicy } from '../../client/same-ledger.ts'
 import { readInput, reasonOf } from '../../platform/files.ts'
 import { OperationError } from '../../platform/operation-error.ts'
 import { cleanPolicyBytes } from '../../platform/policy-file.ts'
@@ -30,6 +29,7 @@ import { RpcOnUseOption, readyNode } from '../choose-node.ts'
 import { confirm } from '../confirm.ts'
 import { type GlobalOptions, memberName, tokenOption } from '../options.ts'
 import { printJson, printText, printWarning } from '../output.ts'
+import { fingerprintMismatch, verifiedFirstPolicy } from '../same-ledger.ts'
 import { quorumText } from '../text/change.ts'
 
 interface PinOptions extends GlobalOptions {

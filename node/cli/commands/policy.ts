@@ -10,8 +10,14 @@ import { provenChange } from '../../../src/light/verify.ts'
 import { type AsOf, asOfText } from '../../../src/light/view-age.ts'
 import { POLICY_BYTES_MAX } from '../../../src/limits.ts'
 import { printPolicy } from '../../../src/notes/policy.ts'
-import { keepPolicyTree } from '../../client/keep-policy-tree.ts'
 import { logFiles } from '../../client/log-files.ts'
+import {
+  MAY_BE_OLD,
+  MEMBERS_MS,
+  type NewestChange,
+  newestChangeBy,
+  withheldChange,
+} from '../../client/membership/api.ts'
 import { copyTree } from '../../client/policy-tree.ts'
 import { readFollowingPolicy, type Walk, walkPolicy } from '../../client/policy-walk.ts'
 import { createFile, giveOwner, replaceFile } from '../../platform/durable-file.ts'
@@ -19,13 +25,7 @@ import { inFile, readInput, reasonOf } from '../../platform/files.ts'
 import { OperationError } from '../../platform/operation-error.ts'
 import { systemCode } from '../../platform/system-code.ts'
 import { factSheet } from '../../platform/text.ts'
-import {
-  MAY_BE_OLD,
-  MEMBERS_MS,
-  type NewestChange,
-  newestChangeBy,
-  withheldChange,
-} from '../member/members-to-sign.ts'
+import { keepPolicyTree } from '../keep-policy-tree.ts'
 import { type GlobalOptions, type RpcOptions, rpcOption, tokenOption } from '../options.ts'
 import { printJson, printText, printWarning } from '../output.ts'
 import { createProgress } from '../progress.ts'

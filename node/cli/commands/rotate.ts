@@ -5,12 +5,11 @@ import { RefusedError } from '../../../src/errors.ts'
 import type { NodeMember, Submitter } from '../../../src/ledger/member.ts'
 import { isNode } from '../../../src/ledger/membership.ts'
 import { gatewayName } from '../../api/own-event.ts'
+import { type MembersToSign, memberNamed, membersToSign, planChange } from '../../client/membership/api.ts'
 import { factSheet } from '../../platform/text.ts'
 import { folderPassphrase } from '../folder-passphrase.ts'
 import { type ChangeOptions, carryOut, withChangeOptions } from '../member/carry-out.ts'
-import { type MembersToSign, membersToSign } from '../member/members-to-sign.ts'
 import { changeCommand, nodeFlags, withLegend } from '../member/next-steps.ts'
-import { memberNamed, planChange } from '../member/plan.ts'
 import { printJson, printText } from '../output.ts'
 
 interface Options extends ChangeOptions {

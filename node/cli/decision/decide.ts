@@ -14,21 +14,23 @@ import { PAYLOAD_TYPES } from '../../../src/ledger/payload-types.ts'
 import { type AsOf, asOfText } from '../../../src/light/view-age.ts'
 import { inForce, kindOf, signedMs } from '../../api/decisions.ts'
 import type { Submission } from '../../api/results.ts'
+import {
+  type Asked,
+  type MembersToSign,
+  membersToSign,
+  type Step,
+  signStep,
+  submitSigned,
+  unsignedStep,
+} from '../../client/membership/api.ts'
 import { OperationError } from '../../platform/operation-error.ts'
 import { factSheet } from '../../platform/text.ts'
 import { confirm } from '../confirm.ts'
 import { adminKeyOption, checkQuorum, entryToSubmit, needAdminKey, openAdmins } from '../member/admins.ts'
 import { handOn } from '../member/carry-out.ts'
-import {
-  type Asked,
-  type MembersToSign,
-  membersToSign,
-  withMembersOptions,
-} from '../member/members-to-sign.ts'
+import { withMembersOptions } from '../member/members-options.ts'
 import { nodeFlags } from '../member/next-steps.ts'
-import { type Step, signStep, unsignedStep } from '../member/operation.ts'
 import { type HandedOn, printBasis, printHandedOn, printNote } from '../member/print.ts'
-import { submitSigned } from '../member/submit.ts'
 import { type RpcOptions, rpcOption, timeoutOption, tokenOption } from '../options.ts'
 import { printJson, printText, printWarning } from '../output.ts'
 import { payloadText } from '../text/entry.ts'

@@ -7,11 +7,11 @@ import { type EnvelopeSignature, encodeEnvelope } from '../../../src/ledger/dsse
 import { decodeEntry, type Entry, signatureCheck, verifyAll } from '../../../src/ledger/entry.ts'
 import type { Membership } from '../../../src/ledger/membership.ts'
 import { ENVELOPE_SIGNATURES_MAX } from '../../../src/limits.ts'
+import type { Step } from '../../client/membership/api.ts'
 import { opensslSuite } from '../../crypto/openssl.ts'
 import { OperationError } from '../../platform/operation-error.ts'
 import { counted } from '../../platform/text.ts'
 import { openSigner } from '../open-signer.ts'
-import type { Step } from './operation.ts'
 
 export function adminKeyOption(): Option {
   return new Option('--admin-key <file>', 'private key of an admin; repeatable').argParser(

@@ -7,6 +7,23 @@ import { type Change, encodeChange } from '../../../src/ledger/change.ts'
 import type { Membership } from '../../../src/ledger/membership.ts'
 import { PAYLOAD_TYPES } from '../../../src/ledger/payload-types.ts'
 import { ENVELOPE_SIGNATURES_MAX, VALIDATORS_MAX } from '../../../src/limits.ts'
+import {
+  type Asked,
+  isInForce,
+  laterMembers,
+  type MembersToSign,
+  nameIn,
+  type Operation,
+  type Plan,
+  type Planned,
+  promotedBy,
+  refuseAskingRemoved,
+  refuseStandstill,
+  type SignedPlan,
+  signSteps,
+  submitPlans,
+  unsignedStep,
+} from '../../client/membership/api.ts'
 import { confirm } from '../confirm.ts'
 import { type RpcOptions, rpcOption, timeoutOption, tokenOption, wholeNumber } from '../options.ts'
 import {
@@ -18,11 +35,9 @@ import {
   openAdmins,
 } from './admins.ts'
 import { printFollowUps } from './follow-ups.ts'
-import { type Asked, laterMembers, type MembersToSign, withMembersOptions } from './members-to-sign.ts'
+import { withMembersOptions } from './members-options.ts'
 import { fileSteps, nodeFlags } from './next-steps.ts'
-import { type Operation, signSteps, unsignedStep } from './operation.ts'
 import { checkPeer } from './peer-check.ts'
-import { isInForce, nameIn, type Plan, type Planned, promotedBy } from './plan.ts'
 import {
   type HandedOn,
   printDryRun,
@@ -33,7 +48,6 @@ import {
   printUnchanged,
 } from './print.ts'
 import { writeOperation } from './signed-file.ts'
-import { refuseAskingRemoved, refuseStandstill, type SignedPlan, submitPlans } from './submit.ts'
 
 /** A learner may need to fetch years of entries. */
 export const CATCH_UP_SECONDS = 600
@@ -108,7 +122,8 @@ export async function carryOut(
     if (!signed) return
     let made = 0
     try {
-      for await (const { plan, submitted } of submitPlans(signed, options, deadline.endMs, isGuarded)) {
+      const submissions = submitPlans(signed, options, deadline.endMs, isGuarded, printNote)
+      for await (const { plan, submitted } of submissions) {
         printSubmitted(plan.change, submitted, json)
         made++
       }
@@ -148,7 +163,7 @@ async function prepare(
   const signers = dryRun ? [] : await openAdmins(adminKey, memberships)
   if (!dryRun && out === undefined) checkQuorum(signers, memberships)
   printPlans(plans)
-  await refuseStandstill(plans, options, deadline.endMs, awaitsLearners)
+  await refuseStandstill(plans, options, deadline.endMs, awaitsLearners, printNote)
   if (dryRun) {
     printDryRun(changes, json)
     return undefined

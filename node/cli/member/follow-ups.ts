@@ -1,8 +1,7 @@
 /** Points out what an operation leaves undone that usually belongs to it. */
 import { gatewayName } from '../../api/own-event.ts'
-import type { Asked } from './members-to-sign.ts'
+import type { Asked, Plan } from '../../client/membership/api.ts'
 import { changeCommand, nodeFlags, withLegend } from './next-steps.ts'
-import type { Plan } from './plan.ts'
 import { printNote } from './print.ts'
 
 /** @param file holds the operation, if it has not been submitted yet */

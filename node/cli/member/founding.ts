@@ -4,11 +4,11 @@ import { array, object } from '../../../src/json.ts'
 import { memberFromJson, type Submitter } from '../../../src/ledger/member.ts'
 import { defaultCosigners, type Membership, majorityOf } from '../../../src/ledger/membership.ts'
 import { VALIDATORS_MAX } from '../../../src/limits.ts'
+import { quorumWarnings } from '../../client/membership/api.ts'
 import { inFile, readJsonInput } from '../../platform/files.ts'
 import { OperationError } from '../../platform/operation-error.ts'
 import { counted } from '../../platform/text.ts'
 import { wholeNumber } from '../options.ts'
-import { quorumWarnings } from './plan.ts'
 import { printNote } from './print.ts'
 
 const SUBMITTERS_MAX = 1_000

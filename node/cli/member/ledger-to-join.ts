@@ -1,10 +1,10 @@
 import { type Json, object } from '../../../src/json.ts'
 import type { Membership } from '../../../src/ledger/membership.ts'
+import { presentMembers } from '../../client/membership/present.ts'
 import { genesisBytes, isEntryId, readReply, shortText } from '../../client/replies.ts'
 import { askUntil } from '../../client/rpc.ts'
 import { OperationError } from '../../platform/operation-error.ts'
 import type { RpcOptions } from '../options.ts'
-import { presentMembers } from './present.ts'
 
 export interface LedgerToJoin {
   readonly genesis: Uint8Array

@@ -1,7 +1,8 @@
 /** The commands that admins run next, with the options that they need to work as printed. */
+
+import type { Asked } from '../../client/membership/api.ts'
 import { pinnedPolicyOf } from '../../client/pinned-policies.ts'
 import { counted, shellWord } from '../../platform/text.ts'
-import type { Asked } from './members-to-sign.ts'
 
 /** The options with which another command reaches the same node and verifies its members. It never has the token itself. */
 export async function nodeFlags({ rpc, token, policy, trustNode }: Asked, ledger: string): Promise<string> {

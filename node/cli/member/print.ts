@@ -3,11 +3,10 @@
 import type { Change } from '../../../src/ledger/change.ts'
 import { type AsOf, asOfSentence, asOfText } from '../../../src/light/view-age.ts'
 import type { Submission } from '../../api/results.ts'
+import { type MembersToSign, type Plan, warningsOf } from '../../client/membership/api.ts'
 import { factSheet } from '../../platform/text.ts'
 import { printJson, printText } from '../output.ts'
 import { changeText, operationSummary } from '../text/change.ts'
-import type { MembersToSign } from './members-to-sign.ts'
-import { type Plan, warningsOf } from './plan.ts'
 
 /** Prints an explanation on standard error. Standard output is for results. */
 export function printNote(text: string): void {

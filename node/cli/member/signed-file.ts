@@ -4,10 +4,6 @@ import { writeFile } from 'node:fs/promises'
 import { RefusedError } from '../../../src/errors.ts'
 import { type Member, memberFromJson } from '../../../src/ledger/member.ts'
 import { ENTRY_BYTES_MAX } from '../../../src/limits.ts'
-import { replaceFile } from '../../platform/durable-file.ts'
-import { inFile, readJsonInput, reasonOf } from '../../platform/files.ts'
-import { OperationError } from '../../platform/operation-error.ts'
-import { systemCode } from '../../platform/system-code.ts'
 import {
   encodeOperation,
   isSameOperation,
@@ -15,7 +11,11 @@ import {
   type Operation,
   operationFromJson,
   STEPS_MAX,
-} from './operation.ts'
+} from '../../client/membership/api.ts'
+import { replaceFile } from '../../platform/durable-file.ts'
+import { inFile, readJsonInput, reasonOf } from '../../platform/files.ts'
+import { OperationError } from '../../platform/operation-error.ts'
+import { systemCode } from '../../platform/system-code.ts'
 
 /** Other tools may have added white space, so the limit is twice that of the entries. */
 const OPERATION_BYTES_MAX = 2 * STEPS_MAX * ENTRY_BYTES_MAX

@@ -2,9 +2,9 @@
 import { publicKeyFromJwk, publicKeyFromPem } from '../../../src/crypto/keys.ts'
 import type { PublicKey } from '../../../src/crypto/suite.ts'
 import { array } from '../../../src/json.ts'
+import { presentFromJson } from '../../client/membership/present.ts'
 import { inFile, readTextInput } from '../../platform/files.ts'
 import { parseJsonText } from '../../platform/json-fault.ts'
-import { presentFromJson } from './present.ts'
 
 const KEYS_BYTES_MAX = 4_194_304
 const KEYS_MAX = 1_000

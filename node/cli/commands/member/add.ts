@@ -4,10 +4,16 @@ import { equalBytes } from '../../../../src/bytes.ts'
 import { RefusedError } from '../../../../src/errors.ts'
 import { encodeMember, type Member } from '../../../../src/ledger/member.ts'
 import { isNode } from '../../../../src/ledger/membership.ts'
+import {
+  type MembersToSign,
+  membersToSign,
+  planPut,
+  planRequests,
+  type Request,
+  removals,
+  withKind,
+} from '../../../client/membership/api.ts'
 import { CATCH_UP_SECONDS, type ChangeOptions, carryOut, withChangeOptions } from '../../member/carry-out.ts'
-import { type MembersToSign, membersToSign } from '../../member/members-to-sign.ts'
-import { planPut, withKind } from '../../member/plan.ts'
-import { planRequests, type Request, removals } from '../../member/plan-operation.ts'
 import { readRecords } from '../../member/signed-file.ts'
 import { aKind } from '../../text/kind.ts'
 

@@ -5,14 +5,9 @@ import { keyId } from '../../../../src/crypto/keys.ts'
 import { type Member, memberToJson } from '../../../../src/ledger/member.ts'
 import { isNode } from '../../../../src/ledger/membership.ts'
 import { asOfText } from '../../../../src/light/view-age.ts'
+import { type Asked, MAY_BE_OLD, MEMBERS_MS, membersToList } from '../../../client/membership/api.ts'
 import { factSheet, table } from '../../../platform/text.ts'
-import {
-  type Asked,
-  MAY_BE_OLD,
-  MEMBERS_MS,
-  membersToList,
-  withMembersOptions,
-} from '../../member/members-to-sign.ts'
+import { withMembersOptions } from '../../member/members-options.ts'
 import { printNote } from '../../member/print.ts'
 import { type RpcOptions, rpcOption, tokenOption } from '../../options.ts'
 import { printJson, printText, printWarning } from '../../output.ts'

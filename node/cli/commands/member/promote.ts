@@ -2,10 +2,15 @@
 import type { Command } from 'commander'
 import { RefusedError } from '../../../../src/errors.ts'
 import { isNode } from '../../../../src/ledger/membership.ts'
+import {
+  type MembersToSign,
+  memberNamed,
+  membersToSign,
+  planPut,
+  planRequests,
+  type Request,
+} from '../../../client/membership/api.ts'
 import { type ChangeOptions, carryOut, withChangeOptions } from '../../member/carry-out.ts'
-import { type MembersToSign, membersToSign } from '../../member/members-to-sign.ts'
-import { memberNamed, planPut } from '../../member/plan.ts'
-import { planRequests, type Request } from '../../member/plan-operation.ts'
 import { aKind } from '../../text/kind.ts'
 
 const EXAMPLES = `

@@ -1,8 +1,7 @@
 /** `qat ledger member remove`: removes a member. */
 import type { Command } from 'commander'
+import { type MembersToSign, membersToSign, planRequests, removals } from '../../../client/membership/api.ts'
 import { type ChangeOptions, carryOut, withChangeOptions } from '../../member/carry-out.ts'
-import { type MembersToSign, membersToSign } from '../../member/members-to-sign.ts'
-import { planRequests, removals } from '../../member/plan-operation.ts'
 
 const EXAMPLES = `
 Examples:

@@ -2,10 +2,16 @@
 import type { Command } from 'commander'
 import type { Member } from '../../../../src/ledger/member.ts'
 import { isNode } from '../../../../src/ledger/membership.ts'
+import {
+  type MembersToSign,
+  memberNamed,
+  membersToSign,
+  planPut,
+  planRequests,
+  type Request,
+  withKind,
+} from '../../../client/membership/api.ts'
 import { type ChangeOptions, carryOut, withChangeOptions } from '../../member/carry-out.ts'
-import { type MembersToSign, membersToSign } from '../../member/members-to-sign.ts'
-import { memberNamed, planPut, withKind } from '../../member/plan.ts'
-import { planRequests, type Request } from '../../member/plan-operation.ts'
 import { readRecords } from '../../member/signed-file.ts'
 
 const EXAMPLES = `

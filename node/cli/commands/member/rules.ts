@@ -1,10 +1,9 @@
 /** `qat ledger member rules`: puts the next version of the rules for blocks in force, after an upgrade of all nodes. */
 import type { Command } from 'commander'
+import { type MembersToSign, membersToSign, planChange } from '../../../client/membership/api.ts'
+import { presentCluster } from '../../../client/membership/present.ts'
 import { OperationError } from '../../../platform/operation-error.ts'
 import { type ChangeOptions, carryOut, withChangeOptions } from '../../member/carry-out.ts'
-import { type MembersToSign, membersToSign } from '../../member/members-to-sign.ts'
-import { planChange } from '../../member/plan.ts'
-import { presentCluster } from '../../member/present.ts'
 import { printNote } from '../../member/print.ts'
 
 const EXAMPLES = `

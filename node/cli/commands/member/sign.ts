@@ -6,6 +6,18 @@ import type { Signer } from '../../../../src/crypto/suite.ts'
 import { RefusedError } from '../../../../src/errors.ts'
 import { object } from '../../../../src/json.ts'
 import type { Change } from '../../../../src/ledger/change.ts'
+import {
+  type Asked,
+  changesOf,
+  checkLedger,
+  hasSigned,
+  isSameOperation,
+  MEMBERS_MS,
+  membersToSign,
+  type Operation,
+  remainingPlans,
+  signSteps,
+} from '../../../client/membership/api.ts'
 import { pinnedPolicyOf } from '../../../client/pinned-policies.ts'
 import { ledgerOf } from '../../../client/replies.ts'
 import { ask, isNodeFailure, type Target } from '../../../client/rpc.ts'
@@ -15,18 +27,9 @@ import { confirm } from '../../confirm.ts'
 import { decisionText } from '../../decision/decide.ts'
 import { adminKeyOption, missingSignatures, openAdmins } from '../../member/admins.ts'
 import { submitFlags } from '../../member/carry-out.ts'
-import { type Asked, MEMBERS_MS, membersToSign, withMembersOptions } from '../../member/members-to-sign.ts'
+import { withMembersOptions } from '../../member/members-options.ts'
 import { fileSteps, withLegend } from '../../member/next-steps.ts'
-import {
-  changesOf,
-  checkLedger,
-  hasSigned,
-  isSameOperation,
-  type Operation,
-  signSteps,
-} from '../../member/operation.ts'
 import { checkPeer } from '../../member/peer-check.ts'
-import { remainingPlans } from '../../member/plan-operation.ts'
 import { printBasis, printNote, printPlans } from '../../member/print.ts'
 import { readOperation, writeOperation } from '../../member/signed-file.ts'
 import { openSigner } from '../../open-signer.ts'

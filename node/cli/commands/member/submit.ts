@@ -3,28 +3,29 @@ import type { Command } from 'commander'
 import { errorCode, QatError } from '../../../../src/errors.ts'
 import type { Submission } from '../../../api/results.ts'
 import { reached } from '../../../api/stages.ts'
+import {
+  changesOf,
+  checkLedger,
+  laterMembers,
+  type MembersToSign,
+  membersToSign,
+  type Operation,
+  refuseAskingRemoved,
+  refuseStandstill,
+  remainingPlans,
+  type SignedPlan,
+  type Step,
+  type SubmitOptions,
+  submitPlans,
+} from '../../../client/membership/api.ts'
 import { readReply, submission } from '../../../client/replies.ts'
 import { ask } from '../../../client/rpc.ts'
 import { decisionText, printDecided, submitFromFile } from '../../decision/decide.ts'
 import { entryToSubmit } from '../../member/admins.ts'
 import { printFollowUps } from '../../member/follow-ups.ts'
-import {
-  laterMembers,
-  type MembersToSign,
-  membersToSign,
-  withMembersOptions,
-} from '../../member/members-to-sign.ts'
-import { changesOf, checkLedger, type Operation, type Step } from '../../member/operation.ts'
-import { remainingPlans } from '../../member/plan-operation.ts'
+import { withMembersOptions } from '../../member/members-options.ts'
 import { printBasis, printMadeBefore, printNote, printPlans, printSubmitted } from '../../member/print.ts'
 import { readCopies } from '../../member/signed-file.ts'
-import {
-  refuseAskingRemoved,
-  refuseStandstill,
-  type SignedPlan,
-  type SubmitOptions,
-  submitPlans,
-} from '../../member/submit.ts'
 import { type GlobalOptions, rpcOption, timeoutOption, tokenOption } from '../../options.ts'
 
 type Options = SubmitOptions & GlobalOptions
@@ -98,10 +99,10 @@ async function submitChanges(
     printPlans(plans)
     if (isGuarded) {
       await refuseAskingRemoved(plans, options, endMs)
-      await refuseStandstill(plans, options, endMs, true)
+      await refuseStandstill(plans, options, endMs, true, printNote)
     }
     try {
-      for await (const { plan, submitted } of submitPlans(signed, options, endMs, isGuarded)) {
+      for await (const { plan, submitted } of submitPlans(signed, options, endMs, isGuarded, printNote)) {
         printSubmitted(plan.change, submitted, json)
         reported++
       }

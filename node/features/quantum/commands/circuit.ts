@@ -8,6 +8,7 @@ import type { JsonObject } from '../../../../src/json.ts'
 import { fillIn } from '../../../../src/ledger/filled-in.ts'
 import { drawText } from '../../../../src/quantum/drawing.ts'
 import { drawSvg } from '../../../../src/quantum/svg.ts'
+import { contextOfCall } from '../../../capture/context/call-context.ts'
 import { deliverAndReport } from '../../../cli/commands/log.ts'
 import {
   addDeliveryOptions,
@@ -18,7 +19,6 @@ import {
   wholeNumber,
 } from '../../../cli/options.ts'
 import { printJson, printStatus, printText, printWarning } from '../../../cli/output.ts'
-import { contextOfCall } from '../../../client/call-context.ts'
 import type { Content } from '../../../client/content.ts'
 import { readInput } from '../../../platform/files.ts'
 import { OperationError } from '../../../platform/operation-error.ts'

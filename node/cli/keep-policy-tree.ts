@@ -13,12 +13,12 @@ import { verifyCertificate } from '../../src/notes/certificate.ts'
 import { type Checkpoint, parseCheckpoint } from '../../src/notes/checkpoint.ts'
 import { parseNote } from '../../src/notes/note.ts'
 import { type Policy, parsePolicy, printPolicy } from '../../src/notes/policy.ts'
+import { boundaryPolicyPath, readIfPresent, treeDirectory } from '../client/policy-tree.ts'
+import type { Walk } from '../client/policy-walk.ts'
 import { opensslSuite } from '../crypto/openssl.ts'
 import { giveOwner, replaceFile } from '../platform/durable-file.ts'
 import { OperationError } from '../platform/operation-error.ts'
 import type { Progress } from '../platform/progress.ts'
-import { boundaryPolicyPath, readIfPresent, treeDirectory } from './policy-tree.ts'
-import type { Walk } from './policy-walk.ts'
 
 /** 512 MiB of hashes. */
 const LEAVES_MAX = 2 ** 24

@@ -3,10 +3,12 @@
  * the height that the leader had at its beginning. The learner has caught up after a short round.
  */
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Target } from '../../client/rpc.ts'
 import { OperationError } from '../../platform/operation-error.ts'
+import type { Target } from '../rpc.ts'
 import { type ClusterView, presentCluster } from './present.ts'
-import { printNote } from './print.ts'
+
+/** Receives progress and warnings, as text for people. */
+export type OnNote = (text: string) => void
 
 const POLL_MS = 500
 const NOTE_MS = 5_000
@@ -19,6 +21,7 @@ export async function untilCaughtUp(
   name: string,
   timeout: number,
   endMs: number,
+  onNote: OnNote,
 ): Promise<void> {
   let round: { readonly target: number; readonly sinceMs: number } | undefined
   let notedMs = Number.NEGATIVE_INFINITY
@@ -33,13 +36,13 @@ export async function untilCaughtUp(
       continue
     }
     if (nowMs - notedMs >= NOTE_MS) {
-      printNote(progress(name, node, round.target))
+      onNote(progress(name, node, round.target))
       notedMs = nowMs
     }
     if (nowMs + POLL_MS >= endMs) throw tooLate(name, node, round.target, timeout)
     await sleep(POLL_MS)
   }
-  printNote(`${name} has caught up.\n`)
+  onNote(`${name} has caught up.\n`)
 }
 
 type Learner = ClusterView['nodes'][number] | undefined

@@ -5,10 +5,10 @@ import { readSavedCheckpoint } from '../../src/light/anchors.ts'
 import type { TokenCheck } from '../../src/light/standing.ts'
 import { NOTE_BYTES_MAX } from '../../src/limits.ts'
 import { type Checkpoint, checkpointOf } from '../../src/notes/checkpoint.ts'
+import { NODE_PLATFORM } from '../client/node-platform.ts'
 import { createFile, makeFolder } from '../platform/durable-file.ts'
 import { inFile, readTextInput, reasonOf } from '../platform/files.ts'
 import { OperationError } from '../platform/operation-error.ts'
-import { NODE_PLATFORM } from './node-platform.ts'
 
 /** The bundle of an operating system has about 250 kB. */
 const ROOTS_BYTES_MAX = 2 ** 21

@@ -5,9 +5,9 @@ import { memberFromJson } from '../../../src/ledger/member.ts'
 import { type Membership, membershipOf } from '../../../src/ledger/membership.ts'
 import { checkOrigin, ORIGIN_BYTES_MAX } from '../../../src/ledger/names.ts'
 import { VALIDATORS_MAX } from '../../../src/limits.ts'
-import { readReply, shortText } from '../../client/replies.ts'
-import { askUntil, type Target } from '../../client/rpc.ts'
 import { OperationError } from '../../platform/operation-error.ts'
+import { readReply, shortText } from '../replies.ts'
+import { askUntil, type Target } from '../rpc.ts'
 
 export interface Present {
   readonly ledger: string

@@ -4,7 +4,6 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises'
-import { type Command, Option } from 'commander'
 import { fromUtf8, toHex, utf8 } from '../../../src/bytes.ts'
 import { errorCode, FormatError } from '../../../src/errors.ts'
 import { type Genesis, readGenesis } from '../../../src/ledger/genesis.ts'
@@ -19,15 +18,15 @@ import { POLICY_BYTES_MAX } from '../../../src/limits.ts'
 import { parseNote } from '../../../src/notes/note.ts'
 import { type Policy, parsePolicy } from '../../../src/notes/policy.ts'
 import { COSIGNATURE_TYPE } from '../../../src/notes/vkey.ts'
-import { pinnedPolicyOf, readPolicy } from '../../client/pinned-policies.ts'
-import { boundaryPolicyPath, notCertifiedYet, readIfPresent } from '../../client/policy-tree.ts'
-import { walkMembers } from '../../client/policy-walk.ts'
-import { readReply } from '../../client/replies.ts'
-import { ask, type Target } from '../../client/rpc.ts'
-import { isDenied, readingFailure } from '../../client/server-files.ts'
-import { trustedLog } from '../../client/trusted-log.ts'
 import { readInput } from '../../platform/files.ts'
 import { OperationError } from '../../platform/operation-error.ts'
+import { pinnedPolicyOf, readPolicy } from '../pinned-policies.ts'
+import { boundaryPolicyPath, notCertifiedYet, readIfPresent } from '../policy-tree.ts'
+import { walkMembers } from '../policy-walk.ts'
+import { readReply } from '../replies.ts'
+import { ask, type Target } from '../rpc.ts'
+import { isDenied, readingFailure } from '../server-files.ts'
+import { trustedLog } from '../trusted-log.ts'
 import { type Present, presentFromJson, presentMembers } from './present.ts'
 
 /** For commands without --timeout. A node may have to prove a thousand changes. */
@@ -45,21 +44,6 @@ export interface Asked extends Target {
   /** File of a policy that the user trusts. Otherwise the pinned one counts. */
   readonly policy?: string
   readonly trustNode?: true
-}
-
-/** Adds the options that say what proves the members. */
-export function withMembersOptions(command: Command): Command {
-  return command
-    .option(
-      '--policy <file>',
-      "the ledger's trust policy, to verify the current members (default: the pinned one)",
-    )
-    .addOption(
-      new Option(
-        '--trust-node',
-        'do not verify the current members; only if you trust the node at --rpc',
-      ).conflicts('policy'),
-    )
 }
 
 export interface MembersToSign extends Present {

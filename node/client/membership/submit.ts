@@ -4,16 +4,15 @@ import { object } from '../../../src/json.ts'
 import type { Entry } from '../../../src/ledger/entry.ts'
 import type { Submission } from '../../api/results.ts'
 import { reached } from '../../api/stages.ts'
-import { readReply, shortText, submission } from '../../client/replies.ts'
-import { ask, askUntil, awaitStage, type Target } from '../../client/rpc.ts'
-import { envelopeJson } from '../../client/sign-input.ts'
 import { OperationError } from '../../platform/operation-error.ts'
-import { untilCaughtUp } from './catch-up.ts'
+import { readReply, shortText, submission } from '../replies.ts'
+import { ask, askUntil, awaitStage, type Target } from '../rpc.ts'
+import { envelopeJson } from '../sign-input.ts'
+import { type OnNote, untilCaughtUp } from './catch-up.ts'
 import { confirmFinal } from './confirm-final.ts'
 import type { Asked, MembersToSign } from './members-to-sign.ts'
 import { type Plan, promotedBy, standstill } from './plan.ts'
 import { presentCluster } from './present.ts'
-import { printNote } from './print.ts'
 
 export interface SubmitOptions extends Asked {
   readonly timeout: number
@@ -34,18 +33,19 @@ export async function* submitPlans(
   options: SubmitOptions,
   endMs: number,
   isGuarded: boolean,
+  onNote: OnNote,
 ): AsyncGenerator<{ readonly plan: Plan; readonly submitted: Submission }> {
   for (const [i, { plan, entry }] of signed.entries()) {
     try {
       if (isGuarded) {
         const learner = promotedBy(plan)
-        if (learner !== undefined) await untilCaughtUp(options, learner, options.timeout, endMs)
-        await refuseStandstill([plan], options, endMs, false)
+        if (learner !== undefined) await untilCaughtUp(options, learner, options.timeout, endMs, onNote)
+        await refuseStandstill([plan], options, endMs, false, onNote)
       }
       yield { plan, submitted: await submitSigned(options, entry, plan.present, endMs) }
     } catch (error) {
       if (i > 0 && errorCode(error) !== 'stale-change')
-        printNote(
+        onNote(
           `\nThe operation has stopped at change ${plan.change.sequence}. Rerun the command to continue it.`,
         )
       throw error
@@ -62,6 +62,7 @@ export async function refuseStandstill(
   options: SubmitOptions,
   endMs: number,
   awaitsLearners: boolean,
+  onNote: OnNote,
 ): Promise<void> {
   // Otherwise the changes do not concern those who vote.
   if (plans.every((plan) => standstill(plan, new Set()) === undefined)) return
@@ -72,7 +73,7 @@ export async function refuseStandstill(
   ])
   const why = plans.map((plan) => standstill(plan, online)).find(Boolean)
   if (why === undefined) return
-  if (options.force) return printNote(`\nWarning: ${why}`)
+  if (options.force) return onNote(`\nWarning: ${why}`)
   throw new OperationError(
     'would-stand-still',
     `${why} Start them first, or use --force. If they run, "qat status" against each says why it takes no part.`,

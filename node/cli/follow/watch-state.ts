@@ -1,12 +1,12 @@
 /** Stores what `qat ledger follow` remembers between runs, as JSON. */
 import { readFile } from 'node:fs/promises'
-import { utf8 } from '../../src/bytes.ts'
-import type { JsonObject } from '../../src/json.ts'
-import type { EpochRecord } from '../../src/ledger/epoch-record.ts'
-import type { WatchState } from '../../src/light/watch.ts'
-import { createFile, replaceFile } from '../platform/durable-file.ts'
-import { isAbsent, reasonOf } from '../platform/files.ts'
-import { OperationError } from '../platform/operation-error.ts'
+import { utf8 } from '../../../src/bytes.ts'
+import type { JsonObject } from '../../../src/json.ts'
+import type { EpochRecord } from '../../../src/ledger/epoch-record.ts'
+import type { WatchState } from '../../../src/light/watch.ts'
+import { createFile, replaceFile } from '../../platform/durable-file.ts'
+import { isAbsent, reasonOf } from '../../platform/files.ts'
+import { OperationError } from '../../platform/operation-error.ts'
 
 const VERSION = 1
 

@@ -12,10 +12,10 @@ import { verifyInclusion } from '../../src/merkle/verify.ts'
 import { claimsQuorum, verifyCertificate } from '../../src/notes/certificate.ts'
 import { withChangeCount } from '../../src/notes/fingerprint.ts'
 import { type Policy, parsePolicy, printPolicy } from '../../src/notes/policy.ts'
+import { walkMembers, walkPolicy } from '../client/policy-walk.ts'
+import { genesisBytes, readReply } from '../client/replies.ts'
+import { ask, type Target } from '../client/rpc.ts'
 import { opensslSuite } from '../crypto/openssl.ts'
-import { walkMembers, walkPolicy } from './policy-walk.ts'
-import { genesisBytes, readReply } from './replies.ts'
-import { ask, type Target } from './rpc.ts'
 
 /** The SHA-256 of a policy file is recognized without a node, if its ledger has had no more changes than this. */
 const COUNTS_MAX = 1_000

@@ -2,12 +2,12 @@
 import { execFile } from 'node:child_process'
 import { hostname } from 'node:os'
 import { join } from 'node:path'
-import { type Json, parseJson } from '../../src/json.ts'
-import { type Checkout, readCheckout } from '../capture/context/checkout.ts'
-import { triggerFileOf, workspaceOf } from '../capture/context/ci-systems.ts'
-import type { PipelineContext } from '../capture/context/pipeline-context.ts'
-import { gitContext, pipelineContext } from '../capture/context/pipeline-context.ts'
-import { readFileInput, readTextFile } from '../platform/files.ts'
+import { type Json, parseJson } from '../../../src/json.ts'
+import { readFileInput, readTextFile } from '../../platform/files.ts'
+import { type Checkout, readCheckout } from './checkout.ts'
+import { triggerFileOf, workspaceOf } from './ci-systems.ts'
+import type { PipelineContext } from './pipeline-context.ts'
+import { gitContext, pipelineContext } from './pipeline-context.ts'
 
 /** The largest event that GitHub sends. */
 const TRIGGER_BYTES_MAX = 26_214_400

@@ -6,9 +6,9 @@ import { type Block, decodeBlock } from '../../src/ledger/block.ts'
 import { mergeBlocks } from '../../src/ledger/merge-blocks.ts'
 import { decodeSyncAnswer, SYNC_ANSWER_BYTES_MAX, type SyncAnswer } from '../../src/light/sync.ts'
 import { parseTlogProof } from '../../src/notes/tlog-proof.ts'
+import { readReply } from '../client/replies.ts'
+import { askUntil, type Target } from '../client/rpc.ts'
 import { OperationError } from '../platform/operation-error.ts'
-import { readReply } from './replies.ts'
-import { askUntil, type Target } from './rpc.ts'
 
 /** Enough for a few megabytes over a slow connection. */
 const ANSWER_MS = 60_000
