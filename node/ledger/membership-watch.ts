@@ -15,7 +15,7 @@ import type { Lifecycle } from './lifecycle.ts'
 import { lostQuorumNote } from './membership/lost-quorum.ts'
 import { NothingBeyond } from './membership/nothing-beyond.ts'
 import { type KeyRing, nameSpentKeys, Recovery } from './membership/recovery.ts'
-import { isIndispensable, type Signed } from './membership/resumption.ts'
+import { isIndispensable, isOnlyValidator, OTHER_KEYS, type Signed } from './membership/resumption.ts'
 import { type Standing, standingOf } from './membership/standing.ts'
 import type { ReplicaPorts } from './replica/ports.ts'
 import type { Replica } from './replica/replica.ts'
@@ -61,9 +61,15 @@ export class MembershipWatch {
   /** What the operator has to do if the store has forgotten signatures of this node. */
   get recoveryNote(): string | undefined {
     if (!this.#recovery) return undefined
-    const { resumptionNote } = this.#lifecycle.replica
+    const resumptionNote = this.#resumptionNote(this.#lifecycle.replica)
     const instead = this.#withoutNewKeys
     return resumptionNote ?? (instead ? `${this.#recovery.cause} ${instead}` : this.#recovery.note)
+  }
+
+  #resumptionNote({ resumptionNote, standing }: Replica): string | undefined {
+    const { store, name } = this.#ports
+    const lacksKeys = standing === 'outside' && isOnlyValidator(store.members.newest, name)
+    return resumptionNote !== undefined && lacksKeys ? OTHER_KEYS : resumptionNote
   }
 
   /** What to do if new keys cannot be admitted. A node without peers cannot tell whether the others lack a quorum. */
@@ -90,8 +96,9 @@ export class MembershipWatch {
     const { keyRing, logger } = this.#ports
     const { recovering } = replica
     this.#recovery = recovering && new Recovery(recovering, keyRing, logger)
-    if (replica.resumptionNote === undefined) await this.#prepareKeys()
-    else logger.warn({ why: recovering?.why }, replica.resumptionNote)
+    const note = this.#resumptionNote(replica)
+    if (note === undefined) await this.#prepareKeys()
+    else logger.warn({ why: recovering?.why }, note)
     this.#setPeers(replica.membership)
   }
 

@@ -253,15 +253,40 @@ describe('the procedures for recovery', function () {
       assert.match(await operator.succeed('qat audit'), /^VERIFIED.*\nPruned +4 entries/s)
     })
 
-    it('refuse a backup from before a rotation', async () => {
+    it('serve a backup from before a rotation, and record again after either step that the warning names', async () => {
       await begin(1)
+      const keys = 'node.key cosigner.key'
+      await operator.succeed(`mkdir old new && cd alpha && cp ${keys} ../old`)
       await backUp()
       await operator.succeed('qat node rotate --dir alpha --admin-key admin.key')
       await until(() => !existsSync(path('alpha', 'next', 'node.key')), STEP_MS)
-      await loseDisk('alpha')
+      await ledger.stop('alpha')
+      await operator.succeed(
+        `qat node backup --dir alpha --out newer.qat-backup && cd alpha && cp ${keys} ../new`,
+      )
+      await loseDisk('alpha', 'archive', 'vault')
+
+      const warning = /names other keys.*put back node\.key and cosigner\.key.*qat node restore --force/s
       const { code, stderr } = await operator.shell('qat node restore ledger.qat-backup --dir alpha')
-      assert.equal(code, 5)
-      assert.match(stderr, /names other keys for alpha.*Use a backup from after the rotation/)
+      assert.equal(code, 0, stderr)
+      assert.match(stderr, warning)
+      await ledger.start('alpha')
+      await untilNote('alpha', warning)
+      await ledger.assertPast('alpha')
+      assert.match(await operator.succeed('qat audit'), /^VERIFIED/)
+
+      await ledger.stop('alpha')
+      await operator.succeed(`cd old && cp ${keys} ../alpha`)
+      await ledger.start('alpha')
+      await record('alpha')
+
+      await ledger.stop('alpha')
+      await operator.succeed(`cd new && cp ${keys} ../alpha`)
+      const newer = await operator.succeed('qat node restore newer.qat-backup --dir alpha --force --json')
+      assert.equal(JSON.parse(newer).warning, undefined)
+      await ledger.start('alpha')
+      await record('alpha')
+      await ledger.assertPast('alpha')
     })
   })
 })

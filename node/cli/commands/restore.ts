@@ -17,8 +17,7 @@ import { commandsFor, keyRingOf, prepareNewKeys } from '../../folder/new-keys.ts
 import { foundingRecord } from '../../folder/node-record.ts'
 import { upgradeBesideStore } from '../../folder/upgrade.ts'
 import { forgetCursors } from '../../kernel/cursors.ts'
-import type { KeyRing } from '../../ledger/membership/recovery.ts'
-import { validatorsToAsk } from '../../ledger/membership/resumption.ts'
+import { isOnlyValidator, OTHER_KEYS, validatorsToAsk } from '../../ledger/membership/resumption.ts'
 import { reasonOf } from '../../platform/files.ts'
 import { OperationError } from '../../platform/operation-error.ts'
 import { factSheet } from '../../platform/text.ts'
@@ -27,7 +26,7 @@ import { hasStore, openLevel } from '../../store/records/api.ts'
 import { BackupReader, type BackupResult, readBackup, replaceStore } from '../../store/transfer/api.ts'
 import { folderPassphrase } from '../folder-passphrase.ts'
 import type { GlobalOptions } from '../options.ts'
-import { printJson, printText } from '../output.ts'
+import { printJson, printText, printWarning } from '../output.ts'
 import { createProgress } from '../progress.ts'
 import { newKeysText, sameKeysText } from '../text/new-keys.ts'
 import { upgradeText } from '../text/upgrade.ts'
@@ -104,7 +103,6 @@ async function restore(file: string, { dir, force, json, ...options }: Options):
         throw ofFile(file, cause)
       })
       refuseStrangers(store.members.newest, without ?? [], config.name)
-      await refuseOtherKeys(store.members.newest, config.name, keyRing)
       await store.promises.setRecovering(mark)
       return { done, membership: store.members.newest, upgraded: await upgradeBesideStore(dir) }
     }
@@ -119,15 +117,17 @@ async function restore(file: string, { dir, force, json, ...options }: Options):
     const asked = validatorsToAsk(mark, membership, config.name)
     const before = membership.nodeByName.get(config.name) ?? (await foundingRecord(dir))
     const keys = asked ? undefined : await prepareNewKeys(dir, before, passphrase, spent)
+    const lacksKeys = isOnlyValidator(membership, config.name) && !(await keyRing.holds(before))
     const keptAs = kept === undefined ? {} : { kept }
     const ahead = keys
       ? { record: keys.path, next: commandsFor(dir).here }
-      : { next: `qat start --dir ${dir}` }
+      : { next: `qat start --dir ${dir}`, ...(lacksKeys && { warning: OTHER_KEYS }) }
     if (json) printJson({ ...done, dir, recovering: true, without: without ?? [], ...ahead, ...keptAs })
     else {
       if (upgraded.steps.length > 0) printText(`${upgradeText(dir, upgraded)}\n`)
       printText(`${sheet(done, dir, kept)}\n\n${asked ? sameKeysText(dir, asked) : newKeysText(dir)}`)
     }
+    if (lacksKeys) printWarning(OTHER_KEYS)
   } finally {
     progress.end()
     await reader.close()
@@ -142,17 +142,6 @@ function refuseStrangers({ validatorByName }: Membership, without: readonly stri
   throw new OperationError(
     'usage',
     `--without ${stranger}: name other validators of this ledger: ${others || 'it has none'}.`,
-  )
-}
-
-/** The only validator has no peer from which it could fetch a later rotation, or who could admit its present keys. */
-async function refuseOtherKeys({ validators }: Membership, name: string, keyRing: KeyRing): Promise<void> {
-  const [only, ...others] = validators
-  if (others.length > 0 || only?.name !== name || (await keyRing.holds(only))) return
-  throw new OperationError(
-    'file',
-    `The backup names other keys for ${name} than its data directory has, and no other validator could admit these. ` +
-      'Use a backup from after the rotation, or put back node.key and cosigner.key from the time of this one.',
   )
 }
 

@@ -26,6 +26,17 @@ export function isIndispensable(membership: Membership, name: string): boolean {
   return membership.validatorByName.has(name) && orderingQuorum(membership) === membership.validators.length
 }
 
+/** Such a node has no peer from which it could fetch a later rotation, or who could admit other keys. */
+export function isOnlyValidator({ validators }: Membership, name: string): boolean {
+  return validators.length === 1 && validators[0]!.name === name
+}
+
+/** For the only validator, if it lacks the keys that its store names. */
+export const OTHER_KEYS =
+  'The store names other keys for the only validator than its data directory has. So the node serves reads, proofs and ' +
+  'audits, but records nothing. To record again, stop it, and put back node.key and cosigner.key from the time of the ' +
+  'backup, or run "qat node restore --force" with a backup from the time of its present keys.'
+
 /** The validators that a marked node must hear before it goes on with its keys. Undefined if it needs new keys. */
 export function validatorsToAsk(
   mark: Recovering,
