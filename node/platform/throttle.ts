@@ -16,7 +16,7 @@ const UNMEASURED = { factor: 2, eachMs: 0.1 }
 
 export class Throttle {
   readonly #clock: Pick<Clock, 'after' | 'elapsed'>
-  readonly #share: number
+  readonly #share: () => number
   readonly #signal: AbortSignal
   readonly #pauses: Wakeup
   readonly #rests: Wakeup
@@ -27,9 +27,9 @@ export class Throttle {
   #burstMs = 0
 
   /** @param share of the time that the work may take, from `SHARES` */
-  constructor(clock: Pick<Clock, 'after' | 'elapsed'>, share: number, signal: AbortSignal) {
+  constructor(clock: Pick<Clock, 'after' | 'elapsed'>, share: number | (() => number), signal: AbortSignal) {
     this.#clock = clock
-    this.#share = share
+    this.#share = typeof share === 'number' ? () => share : share
     this.#signal = signal
     this.#pauses = new Wakeup(clock)
     this.#rests = new Wakeup(clock)
@@ -44,17 +44,26 @@ export class Throttle {
   readonly paced: Paced = async (work) => {
     const startMs = this.#clock.elapsed()
     const result = work()
-    const costMs = UNMEASURED.factor * (this.#clock.elapsed() - startMs) + UNMEASURED.eachMs
-    this.#workedMs += costMs
-    this.#burstMs += costMs
+    this.count(UNMEASURED.factor * (this.#clock.elapsed() - startMs) + UNMEASURED.eachMs)
     const value = await result
-    if (this.#burstMs >= BURST_MS && !this.#isLifted) {
-      const pauseMs = Math.min(PAUSE_MS_MAX, pauseAfter(this.#burstMs, this.#share))
-      this.#burstMs = 0
-      await this.#pauses.wait({ ms: pauseMs, signal: this.#signal })
-    }
+    const pauseMs = this.takePause()
+    if (pauseMs > 0) await this.#pauses.wait({ ms: pauseMs, signal: this.#signal })
     this.#signal.throwIfAborted()
     return value
+  }
+
+  /** For work that the caller times itself, instead of `paced`. */
+  count(costMs: number): void {
+    this.#workedMs += costMs
+    this.#burstMs += costMs
+  }
+
+  /** The pause that the counted work has earned, which the caller must now take. It is 0 until a burst is over. */
+  takePause(): number {
+    if (this.#burstMs < BURST_MS || this.#isLifted) return 0
+    const pauseMs = Math.min(PAUSE_MS_MAX, pauseAfter(this.#burstMs, this.#share()))
+    this.#burstMs = 0
+    return pauseMs
   }
 
   /** Waits for `ms`, unless `wake` is called, or was called since the last rest. Rejects once the signal is aborted. */

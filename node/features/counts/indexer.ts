@@ -1,16 +1,15 @@
 /** Keeps the index up to date in the background. It takes little of the node's time unless somebody is reading counts. */
 
 import { errorMessage } from '../../../src/errors.ts'
-import { pauseAfter, SHARES } from '../../platform/background-budget.ts'
+import { SHARES } from '../../platform/background-budget.ts'
 import { Backoff } from '../../platform/backoff.ts'
 import { type Clock, nextTurn } from '../../platform/clock.ts'
 import type { Logger } from '../../platform/logger.ts'
+import { Throttle } from '../../platform/throttle.ts'
 import { Wakeup } from '../../platform/wakeup.ts'
 import type { EventIndex } from './event-index.ts'
 
 const IN_USE_MS = 10_000
-/** Shorter pauses are saved up. */
-const PAUSE_MS_MIN = 20
 const POLL_MS = 5_000
 /** A call waits so long for the index, and then answers with what it has. */
 const WAIT_MS = 200
@@ -32,21 +31,19 @@ export class Indexer {
   #askedMs = Number.NEGATIVE_INFINITY
   #askedByProgramMs = Number.NEGATIVE_INFINITY
   #prunedMs = Number.NEGATIVE_INFINITY
-  readonly #calls: Wakeup
   readonly #steps: Wakeup
-  /** The calls that wait for the index. */
-  #waiting = 0
+  #throttle: Throttle | undefined
   #running: Promise<void> | undefined
 
   constructor(index: EventIndex, ports: IndexerPorts) {
     this.#index = index
     this.#ports = ports
-    this.#calls = new Wakeup(ports.clock)
     this.#steps = new Wakeup(ports.clock)
   }
 
   start(signal: AbortSignal): void {
-    this.#running = this.#run(signal)
+    this.#throttle = new Throttle(this.#ports.clock, () => this.#share(), signal)
+    this.#running = this.#run(this.#throttle, signal)
   }
 
   /** Resolves once the signal of `start` has ended the work. */
@@ -62,11 +59,9 @@ export class Indexer {
     // Waking the indexer would cut short the pause that keeps it within its share.
     if (this.#index.indexed >= size || (isPage && this.#ports.isSaturated())) return
     const endMs = clock.elapsed() + WAIT_MS
-    this.#waiting++
-    this.#calls.notify()
+    this.#throttle?.wake()
     while (this.#index.indexed < size && clock.elapsed() < endMs)
       await this.#steps.wait({ ms: endMs - clock.elapsed() })
-    this.#waiting--
   }
 
   async pruned(height: number, entries: number): Promise<void> {
@@ -74,18 +69,17 @@ export class Indexer {
     await this.#index.pruned(height, entries)
   }
 
-  async #run(signal: AbortSignal): Promise<void> {
+  async #run(throttle: Throttle, signal: AbortSignal): Promise<void> {
     const { clock, logger, dropCache } = this.#ports
     const backoff = new Backoff({ min: POLL_MS, max: 60_000 })
-    let owedMs = 0
     while (!signal.aborted) {
       const startedMs = clock.elapsed()
       let pauseMs = POLL_MS
       try {
         const hasWorked = await this.#index.step(startedMs - this.#prunedMs > PRUNING_MS)
-        owedMs += pauseAfter(clock.elapsed() - startedMs, this.#share())
-        // A call may have come in after the step had found nothing to do.
-        if (hasWorked || this.#waiting > 0) pauseMs = Math.min(owedMs, POLL_MS)
+        throttle.count(clock.elapsed() - startedMs)
+        const earnedMs = throttle.takePause()
+        if (hasWorked) pauseMs = Math.min(earnedMs, POLL_MS)
         backoff.reset()
       } catch (error) {
         if (signal.aborted) return
@@ -94,11 +88,8 @@ export class Indexer {
       }
       this.#steps.notify()
       if (startedMs - this.#askedMs > CACHE_MS) dropCache()
-      if (pauseMs < PAUSE_MS_MIN || signal.aborted) await nextTurn(clock)
-      else {
-        owedMs = 0
-        await this.#calls.wait({ ms: pauseMs, signal })
-      }
+      // A rest rejects only when the signal ends this loop.
+      await (pauseMs === 0 ? nextTurn(clock) : throttle.rest(pauseMs).catch(() => {}))
     }
   }
 

@@ -2,12 +2,6 @@
 import type { Clock } from '../../platform/clock.ts'
 import type { Announcement } from '../wire/announcement.ts'
 
-/**
- * Announcements must have rising times, so that old ones cannot be replayed. After this silence any new time is
- * accepted: the announcer's clock may have been set back.
- */
-const SILENCE_MS = 6_000
-
 /** A node counts as online if its last announcement is not older than this. */
 export const ONLINE_MS = 6_000
 
@@ -55,7 +49,11 @@ export class Announcements {
   }
 }
 
+/**
+ * Announcements must have rising times, so that old ones cannot be replayed. From a node that was offline, any new time is
+ * accepted: its clock may have been set back.
+ */
 function isStale(said: Announcement, before: Heard, now: number): boolean {
-  if (now - before.atMs < SILENCE_MS) return said.time <= before.said.time
+  if (now - before.atMs < ONLINE_MS) return said.time <= before.said.time
   return said.time === before.said.time
 }
