@@ -424,6 +424,8 @@ async function startOnce(
       routes: opened.flatMap(({ routes }) => routes ?? []),
       files: opened.flatMap(({ files }) => files ?? []),
       onShow: opened.flatMap(({ onShow }) => onShow ?? []),
+      // The store reports only wrong checksums, and not what is missing.
+      onCorruption: () => scrubber.scrubNow(),
       tokens: tokenFile.tokens,
       recognize: opened.flatMap(({ recognize }) => recognize ?? []),
       openReads,

@@ -157,7 +157,7 @@ export function createDispatch({
       onCall(name, 'ok')
       return id === undefined ? undefined : `{"jsonrpc":"2.0","result":${result},"id":${JSON.stringify(id)}}`
     } catch (thrown) {
-      // The caller is not told what is corrupt, and the scrubber does not learn of every kind.
+      // The caller is not told what is corrupt, so the log must say it.
       if (errorCode(thrown) === 'store-damaged') onInternalError(name, thrown)
       const error = publicError(thrown) ?? internalError(onInternalError(name, thrown))
       onCall(name, error.code)

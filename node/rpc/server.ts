@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto'
 import type { Socket } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
 import { fastify } from 'fastify'
-import { errorMessage, QatError } from '../../src/errors.ts'
+import { errorCode, errorMessage, QatError } from '../../src/errors.ts'
 import type { LedgerService } from '../kernel/service.ts'
 import { boundedLog } from '../platform/bounded-log.ts'
 import { systemClock } from '../platform/clock.ts'
@@ -48,6 +48,8 @@ export interface ServerOptions {
   readonly files?: readonly Files[]
   /** Told of the entries that callers get. */
   readonly onShow?: readonly OnShow[]
+  /** Told that a call has failed on a corrupt or missing record. */
+  readonly onCorruption?: () => void
   readonly tokens: TokenStore
   /** Recognize bearer tokens that others have issued. */
   readonly recognize?: readonly Recognize[]
@@ -90,6 +92,7 @@ export async function createServer(options: ServerOptions): Promise<Server> {
 
   const onCall = (method: string, outcome: string) => requests.inc({ method, outcome })
   const onInternalError = (method: string, error: unknown) => {
+    if (errorCode(error) === 'store-damaged') options.onCorruption?.()
     const reference = randomUUID()
     logger.error({ reference, method, err: error }, 'a call failed')
     return reference

@@ -95,12 +95,14 @@ describe('JSON-RPC errors', () => {
     assert.ok(again.result, 'the node stays up')
   })
 
-  it('corruption may be retried, and only the log says what is corrupt', async () => {
+  it('corruption may be retried, is reported for repair, and only the log says what is corrupt', async () => {
     const corrupt = new QatError('store-damaged', 'A tile of the tree is missing.')
-    const server = await startServer({ checkpoint: throws(corrupt) })
+    let reports = 0
+    const server = await startServer({ checkpoint: throws(corrupt) }, { onCorruption: () => reports++ })
     const { error } = await call(server.url, 'checkpoint.get')
     await server.close()
     assert.equal(error.code, -32005)
+    assert.equal(reports, 1)
     assert.doesNotMatch(JSON.stringify(error), /tile/)
     assert.match(server.logged.join(), /A tile of the tree is missing/)
   })
