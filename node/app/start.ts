@@ -146,7 +146,8 @@ async function startOnce(
   onOut: (why: 'removed' | 'keys-replaced') => void,
 ): Promise<RunningNode> {
   useNativeCode()
-  await refuseCorruptFiles(dir)
+  // A corrupt secret disables only its webhook. A reload refuses it, and so keeps the intact one in memory.
+  await refuseCorruptFiles(dir, 'secrets')
   const repairedFiles = new Notices<string>()
   const upgraded = await upgradeFolder(dir, repairedFiles.add)
   const { file, config, genesis } = await readNodeFolder(dir)

@@ -64,14 +64,23 @@ export async function compareFingerprints(dir: string): Promise<Comparison> {
   return { isLost: recorded === undefined, corrupt, files }
 }
 
-/** Throws FolderError if a file that the node depends on is corrupt. */
-export async function refuseCorruptFiles(dir: string): Promise<void> {
+/**
+ * Throws FolderError if a file that the node depends on is corrupt.
+ * @param except the name of a setting whose feature can do without its files
+ */
+export async function refuseCorruptFiles(dir: string, except?: string): Promise<void> {
   const { corrupt } = await compareFingerprints(dir)
-  const file = corrupt.find((path) => !path.startsWith(FILES.evidence + sep))
+  if (corrupt.length === 0) return
+  const [named, needed] = await Promise.all([namedFiles(dir), namedFiles(dir, except)])
+  const isSpared = (path: string) => named.includes(path) && !needed.includes(path)
+  const file = corrupt.find((path) => !path.startsWith(FILES.evidence + sep) && !isSpared(path))
   if (file === undefined) return
   const path = isAbsolute(file) ? file : join(dir, file)
-  const message = `${path} ${CHANGED_UNNOTICED}, so the disk may have corrupted it. Restore it from your copy. If its content is correct, run "touch" on it.`
-  throw new FolderError('folder-damaged', message, { path })
+  throw new FolderError('folder-damaged', corruptFileText(path), { path })
+}
+
+export function corruptFileText(path: string): string {
+  return `${path} ${CHANGED_UNNOTICED}, so the disk may have corrupted it. Restore it from your copy. If its content is correct, run "touch" on it.`
 }
 
 /** Records the files that are new or were edited. */

@@ -5,19 +5,23 @@ import { readConfigFile } from './layout.ts'
 
 const FILE_SETTING = /^(?:file|\w+File|ca|cert|keys?|logKey|roots)$/
 
-/** Paths within `dir` are relative to it, and others are absolute. There are none if qat.yaml cannot be read. */
-export async function namedFiles(dir: string): Promise<string[]> {
+/**
+ * Paths within `dir` are relative to it, and others are absolute. There are none if qat.yaml cannot be read.
+ * @param except the name of a setting to leave out
+ */
+export async function namedFiles(dir: string, except?: string): Promise<string[]> {
   const config = await readConfigFile(dir).catch(() => undefined)
-  return filesIn(config?.value ?? null, '').map((file) => {
+  return filesIn(config?.value ?? null, '', except).map((file) => {
     const path = resolve(dir, file)
     const within = relative(dir, path)
     return within.startsWith(`..${sep}`) || isAbsolute(within) ? path : within
   })
 }
 
-function filesIn(value: Json, setting: string): string[] {
-  if (Array.isArray(value)) return value.flatMap((each) => filesIn(each, setting))
-  if (isObject(value)) return Object.entries(value).flatMap(([name, each]) => filesIn(each!, name))
+function filesIn(value: Json, setting: string, except: string | undefined): string[] {
+  if (setting === except) return []
+  if (Array.isArray(value)) return value.flatMap((each) => filesIn(each, setting, except))
+  if (isObject(value)) return Object.entries(value).flatMap(([name, each]) => filesIn(each!, name, except))
   if (typeof value !== 'string') return []
   if (FILE_SETTING.test(setting)) return [value]
   // The address of a mirror or a broker has such options as ?tokenFile=FILE.

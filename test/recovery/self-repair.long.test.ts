@@ -6,6 +6,7 @@ import { basename, join } from 'node:path'
 import { startNode } from '../../node/app/start.ts'
 import { createClient } from '../../node/client/transport.ts'
 import { makeObserverFolder } from '../../node/folder/observer.ts'
+import { changeSettings } from '../../scripts/support/settings.ts'
 import { readGenesis } from '../../src/ledger/genesis.ts'
 import { blockFilesOf } from '../store/fixture.ts'
 import { envelopeJson, event, signedEvent, until } from '../support/cluster.ts'
@@ -238,5 +239,39 @@ describe('a node with corrupt files', function () {
     assert.match(said, /\.ldb has a corrupt block at byte 0.*Next: qat start/s)
     await cluster.start('delta')
     await cluster.call('delta', 'event.submit', { event: event(), wait: 'final' })
+  })
+
+  it('starts with a corrupt secret, and asks the senders of that webhook to retry until it is restored', async () => {
+    const [dir, secret] = [cluster.folder('delta'), '0123456789abcdef0123']
+    const put = async (hook: string, content: string, modified = 1_700_000_000.5) => {
+      await writeFile(join(dir, `${hook}.secret`), content, { mode: 0o600 })
+      await utimes(join(dir, `${hook}.secret`), modified, modified)
+    }
+    const deliver = async (hook: string, token = secret) => {
+      const response = await fetch(`${cluster.url('delta')}/webhooks/${hook}`, {
+        method: 'POST',
+        headers: { authorization: `Bearer ${token}`, 'content-type': 'application/cloudevents+json' },
+        body: JSON.stringify({ specversion: '1.0', id: hook, source: '//shop', type: 'order', subject: '7' }),
+      })
+      await response.arrayBuffer()
+      return response.status
+    }
+    const hooks = ['spoiled', 'intact'].map((name) => {
+      return { name, connector: 'cloudevents', secrets: [{ file: `${name}.secret` }], source: '//shop' }
+    })
+    await cluster.stop('delta')
+    for (const { name } of hooks) await put(name, secret)
+    await changeSettings(dir, { webhooks: { hooks } })
+    await cluster.start('delta')
+    await cluster.stop('delta')
+    const zeros = '0'.repeat(secret.length)
+    await put('spoiled', zeros)
+    await cluster.start('delta')
+    const statuses = [await deliver('spoiled'), await deliver('spoiled', zeros), await deliver('intact')]
+    assert.deepEqual(statuses, [503, 503, 202])
+    await assert.rejects(cluster.call('delta', 'node.reload'), /spoiled\.secret has changed although/)
+    await put('spoiled', secret, 1_700_000_001.5)
+    await cluster.call('delta', 'node.reload')
+    assert.equal(await deliver('spoiled'), 202)
   })
 })

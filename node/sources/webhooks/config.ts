@@ -3,6 +3,7 @@
 import { basename, join, resolve } from 'node:path'
 import { type Static, Type } from 'typebox'
 import { errorMessage } from '../../../src/errors.ts'
+import { compareFingerprints } from '../../folder/fingerprints.ts'
 import { FILES, FolderError } from '../../folder/layout.ts'
 import { parseBrokerAddress } from '../../platform/broker.ts'
 import { readTextFile } from '../../platform/files.ts'
@@ -164,6 +165,7 @@ export async function openHooks(
   env?: Readonly<Record<string, string | undefined>>,
 ): Promise<readonly Hook[]> {
   const path = join(dir, FILES.config)
+  const corrupt = (await compareFingerprints(dir)).corrupt.map((file) => resolve(dir, file))
   return Promise.all(
     hooks.map(
       async (
@@ -209,7 +211,11 @@ export async function openHooks(
           // Entries name the secret. They must not show where it is.
           return { name: basename(from), value: secret }
         }
-        const own = await Promise.all(secrets.filter(isKnown).map(read))
+        const corruptSecret = corrupt.find((path) =>
+          secrets.some(({ file }) => file && resolve(dir, file) === path),
+        )
+        // A corrupt secret may be easy to guess, such as a sector of zeros.
+        const own = corruptSecret ? [] : await Promise.all(secrets.filter(isKnown).map(read))
         const useless = own.find(({ value }) => !verify.some((scheme) => isFor(scheme, value)))
         if (useless) {
           const isStandard = verify.every(({ kind }) => kind === 'standard-webhooks')
@@ -241,6 +247,7 @@ export async function openHooks(
           name,
           connector: CONNECTORS[connector]!,
           secrets: own,
+          ...(corruptSecret && { corruptSecret }),
           source,
           fields,
           ...(mixedBatches && { mixedBatches }),

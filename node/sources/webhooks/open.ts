@@ -2,6 +2,7 @@
 import { isDeepStrictEqual } from 'node:util'
 import type { Static } from 'typebox'
 import { errorMessage } from '../../../src/errors.ts'
+import { corruptFileText } from '../../folder/fingerprints.ts'
 import type { Kernel } from '../../kernel/kernel.ts'
 import type { OpenFeature } from '../../plugin/feature.ts'
 import { openSenders, type Senders, type WebhooksConfig } from './config.ts'
@@ -46,6 +47,11 @@ export async function open(
 ): Promise<OpenFeature<typeof WebhooksConfig>> {
   let settings = config
   let senders = await openSenders(kernel.dir, settings, process.env)
+  for (const { name, corruptSecret } of senders.hooks) {
+    if (!corruptSecret) continue
+    const error = `${corruptFileText(corruptSecret)} Then run "qat node reload".`
+    kernel.logger.error({ hook: name, error }, 'a webhook is disabled, because its secret is corrupt')
+  }
   const inbox = await openInbox(kernel)
   meterInbox(inbox, kernel)
   const recorder = new Recorder(inbox, kernel)

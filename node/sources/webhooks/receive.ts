@@ -20,6 +20,8 @@ export interface Hook {
   readonly connector: Connector
   /** Several while a secret is being replaced. None if `tokens` prove the sender. */
   readonly secrets: readonly Secret[]
+  /** The path of a corrupt secret. The hook then has no secrets, and takes no deliveries. */
+  readonly corruptSecret?: string
   readonly tokens?: { readonly verify: (request: Request, now: number) => Promise<Proof> }
   /** Pattern of the sources for which the sender may speak. */
   readonly source: string

@@ -53,6 +53,11 @@ export function webhookRoutes(
     const hook = hookOf(request.params)
     let events: readonly Taken[]
     try {
+      if (hook.corruptSecret)
+        throw new ServiceError(
+          'unavailable',
+          "This webhook is disabled on this node. The node's log says why.",
+        )
       const delivery = requestOf(request)
       const now = kernel.clock.now()
       // Before the queue: the server stops counting a body when its connection closes.
