@@ -378,7 +378,7 @@ describe('mixed batches', function () {
     assert.deepEqual([good.code, bad.code], [0, 1], good.stdout + good.stderr)
     const limited = await gate('ci', 'good')
     assert.ok(limited.code > 1, limited.stdout)
-    assert.match(limited.stderr, /may not read all entries/)
+    assert.match(limited.stderr, /may not read .* A gate reads all entries/)
 
     const mirror = ['export', 'mirror', '--to', `file:${path('mirror')}`, '--once', ...policy()]
     await ok('admin', mirror)
@@ -409,7 +409,7 @@ describe('mixed batches', function () {
       path(out),
       ...policy(),
     ]
-    assert.match((await as('shop', report('refused'))).stderr, /may not read all entries/)
+    assert.match((await as('shop', report('refused'))).stderr, /may not read .* A gate reads all entries/)
     await ok('admin', report('report'))
     const { stdout } = await qat(['verify', path('report', 'evidence.html'), '--json', ...policy()])
     assert.ok(stdout.includes(id) && stdout.includes(SECRET), stdout)
