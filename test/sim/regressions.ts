@@ -7,6 +7,11 @@ import type { Order } from './fleet.ts'
 type Regression = Order & { readonly found: string }
 
 const FOUND: readonly Regression[] = [
+  {
+    seed: 104_411,
+    options: { only: 'store' },
+    found: 'After a read had failed in the middle of pruning, the cache went on serving the pruned entries.',
+  },
   ...[100_751, 101_059, 101_064].map((seed) => ({
     seed,
     options: { only: 'store' } as const,

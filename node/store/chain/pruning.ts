@@ -82,11 +82,11 @@ export class Pruning {
     const records = await this.#listChanges(gone, firstIndex)
     const index = indexChanges(before, after, firstIndex)
     const pruned = this.#chain.notePruned(firstIndex + block.leaves.length)
-    await this.#parts.write({ blocks: [{ height, bytes: value }], records, index, pruned }, true)
+    const batch = { blocks: [{ height, bytes: value }], records, index, pruned }
+    await this.#parts.write(batch, true).finally(() => this.#chain.rewritten(height))
     // A new block may have brought a value back meanwhile.
     const late = await this.#listChanges(gone, firstIndex)
     if (late.length > 0) await this.#parts.records.write(late, true)
-    this.#chain.rewritten(height)
     return { entries, bytes: block.bytes.length - value.length }
   }
 
