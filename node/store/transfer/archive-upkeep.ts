@@ -71,6 +71,7 @@ export class Upkeep {
   async remove(path: string): Promise<void> {
     const archive = this.#archive
     const name = parseSegmentPath(path)!
+    await archive.commit({}) // It fails while a write that seemed to fail may yet put the object in use.
     const isInUse = (await archive.catalog.find(name.last))?.name.hash === name.hash
     if (!isInUse) {
       await this.#refuseOtherBlocks(name)
