@@ -409,7 +409,7 @@ describe('mixed batches', function () {
       path(out),
       ...policy(),
     ]
-    assert.match((await as('shop', report('refused'))).stderr, /may not read .* A gate reads all entries/)
+    assert.match((await as('shop', report('refused'))).stderr, /may not read all entries/)
     await ok('admin', report('report'))
     const { stdout } = await qat(['verify', path('report', 'evidence.html'), '--json', ...policy()])
     assert.ok(stdout.includes(id) && stdout.includes(SECRET), stdout)
