@@ -246,7 +246,7 @@ export class SimNode implements Judged {
     const suite = this.#suite(life)
     const port = network.port(life, peerId, (point) => this.passes(point))
     const outbox = await Outbox.open({
-      kv: parts.records,
+      kv: store.records,
       gateway,
       clock: life,
       logger: this.#logger(life),
