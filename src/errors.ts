@@ -51,6 +51,7 @@ export class FormatError extends QatError<
   | 'bad-proof'
   | 'bad-entry'
   | 'bad-event'
+  | 'bad-group'
   | 'bad-block'
   | 'pruned-block'
   | 'bad-genesis'
@@ -77,6 +78,7 @@ export class RefusedError extends QatError<
   | 'stale-change'
   | 'not-caught-up'
   | 'unknown-rules'
+  | 'groups-not-active'
 > {}
 
 /** A proof or a piece of evidence is not valid. `code` says which step of the verification failed. */

@@ -46,6 +46,14 @@ export const JSON_DEPTH_MAX = 64
 export const BATCH_EVENTS_MAX = 512
 /** Bytes of events in one batch entry. The rest of the entry is for base64 and for a signature by the largest keys. */
 export const BATCH_PAYLOAD_BYTES_MAX = 44_000
+/** Events of one signed group. Each then bears 18 bytes of the signature, and has a path of eight hashes. */
+export const GROUP_EVENTS_MAX = 256
+/** Bytes of all leaves of a submitted group, which a node decodes in one turn of its event loop. */
+export const GROUP_BYTES_MAX = 262_144
+/** Bytes of events in one group. The rest is for base64, the envelopes, and a signature by the largest keys. */
+export const GROUP_PAYLOAD_BYTES_MAX = 144_000
+/** The salt of an event leaf. Proofs show the hashes of other leaves, which must not be guessable. */
+export const GROUP_SALT_BYTES = 16
 /** Text attributes of an event that are indexed: source, type, subject, id. */
 export const ATTRIBUTE_BYTES_MAX = 1_024
 /** Signatures of one envelope. Submitters sign alone; a membership change needs an admin quorum. */

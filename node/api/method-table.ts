@@ -3,17 +3,19 @@ import type { Json, JsonObject } from '../../src/json.ts'
 
 /** The parameters and the result of each JSON-RPC method. A node has the methods of the features that it runs. */
 export interface Methods {
-  /** Submits a signed entry and waits until it reaches the requested stage. */
+  /** Submits a signed entry or group, and waits until it reaches the requested stage. */
   readonly 'entry.submit': {
     readonly params: {
       /** DSSE v1 envelope {payload, payloadType, signatures: [{keyid, sig}]} with ML-DSA signatures. Both base64 alphabets work; keyid is the RFC 7638 thumbprint, and is optional if few members could have signed */
       readonly entry: JsonObject
+      /** The event leaves of a signed group, in order. `entry` is then its signature leaf */
+      readonly events?: Readonly<JsonObject[]>
       /** Respond once the submission reaches this stage */
       readonly wait?: 'pending' | 'ordered' | 'final'
       /** Respond after this time even if the stage is not reached */
       readonly timeoutMs?: number
     }
-    readonly result: Submission
+    readonly result: EntrySubmission
   }
   /** Submits events that the node signs for the holder of a bearer token. */
   readonly 'event.submit': {
@@ -230,6 +232,8 @@ export interface Methods {
     readonly params: Record<string, never>
     readonly result: {
       readonly ledger: string
+      /** The protocol version in effect. From 3 on, clients may sign groups */
+      readonly rules?: number
       /** Everybody who can connect may read everything */
       readonly openReads: boolean
       /** The name of the token */
@@ -1225,6 +1229,21 @@ export type Submission = {
   readonly duplicate?: boolean
   /** The position of the event in an entry with several events, counted from 1 */
   readonly event?: EventPlace
+}
+
+export type EntrySubmission = {
+  /** 32 bytes in lower-case hex */
+  readonly id: string
+  /** pending: received; ordered: committed by the cluster and applied here; final: covered by a checkpoint certificate */
+  readonly status: 'pending' | 'ordered' | 'final'
+  readonly index?: number
+  readonly height?: number
+  /** The event was already recorded: the id is that of the earlier entry */
+  readonly duplicate?: boolean
+  /** The position of the event in an entry with several events, counted from 1 */
+  readonly event?: EventPlace
+  /** For a signed group, or a batch that repeats grouped events: the entry of each event */
+  readonly events?: Submission[]
 }
 
 export type EntryView = {

@@ -59,6 +59,16 @@ const submission = {
 export type Submission = Result<typeof Submission>
 export const Submission = Type.Object({ ...submission, event: Optional(EventPlace) })
 
+export type EntrySubmission = Result<typeof EntrySubmission>
+export const EntrySubmission = Type.Object({
+  ...Submission.properties,
+  events: Optional(
+    Type.Array(Submission, {
+      description: 'For a signed group, or a batch that repeats grouped events: the entry of each event',
+    }),
+  ),
+})
+
 export type EntryView = Result<typeof EntryView>
 export const EntryView = Type.Object({
   ...submission,

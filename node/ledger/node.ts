@@ -3,12 +3,14 @@
  * present replica.
  */
 
+import { randomBytes } from 'node:crypto'
 import type { Signer } from '../../src/crypto/suite.ts'
 import { errorMessage } from '../../src/errors.ts'
 import type { JsonObject } from '../../src/json.ts'
 import type { Entry } from '../../src/ledger/entry.ts'
 import { evidenceEvent } from '../../src/ledger/evidence-event.ts'
 import type { ForeignEnvelope } from '../../src/ledger/foreign-envelope.ts'
+import { GROUP_RULES } from '../../src/ledger/rules.ts'
 import { encodeSyncAnswer } from '../../src/light/sync.ts'
 import { TILE_WIDTH, type TileId } from '../../src/merkle/tiles.ts'
 import type { EntryQuery, QueryPage, ValuePage, ValueQuery } from '../api/queries.ts'
@@ -78,6 +80,8 @@ type Provided =
 export interface LedgerNodePorts extends Omit<ReplicaPorts, Provided>, MembershipWatchPorts {
   /** Signs for clients that have a token and no key. */
   readonly gateway: Signer
+  /** For the salts of event leaves. A simulator replaces the system's generator. */
+  readonly randomBytes?: (length: number) => Uint8Array
   /** Where the ledger declares its metrics. */
   readonly meters: Meters
   /** Evidence from earlier runs, and what stores new evidence. */
@@ -125,6 +129,8 @@ export class LedgerNode implements LedgerService {
     this.#members = new MembershipWatch(ports, lifecycle)
     this.#submissions = new Submissions({
       gateway: ports.gateway,
+      hasGroups: () => store.members.newest.rules >= GROUP_RULES,
+      randomBytes: ports.randomBytes ?? randomBytes,
       replacesGateway: () => this.#members.replacesGateway(),
       gatewayNote: () => gatewayNote(store.members.newest, ports),
       pool,
@@ -195,7 +201,7 @@ export class LedgerNode implements LedgerService {
       evidence: this.#evidence,
       onOrdered: (blocks) => this.#onOrdered(blocks),
       onFinal: (size) => this.#onFinal(size),
-      onRejected: (id, rejection) => this.#submissions.rejected(id, rejection),
+      onRejected: (...given) => this.#submissions.rejected(...given),
       onBroken: (entry) => this.#recordEach(entry),
       onMembership: (membership) => members.changed(membership),
       onLeftOut: (peer) => void members.leftOut(peer),
@@ -380,7 +386,7 @@ export class LedgerNode implements LedgerService {
     if ('index' in by) return this.#reader.entryAt(by.index)
     const index = await this.#reader.indexOf(by.id)
     if (index !== undefined) return this.#reader.entryAt(index)
-    const pending = this.#pool.get(by.id)
+    const pending = this.#pool.leaf(by.id)
     if (!pending) throw this.#submissions.notFound(by.id)
     return {
       id: by.id,

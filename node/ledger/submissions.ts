@@ -1,10 +1,10 @@
 /** Submissions of clients: admits an entry, and answers when it has reached the stage that the client asked for. */
 
-import type { Signer } from '../../src/crypto/suite.ts'
 import { errorCode, errorMessage, type QatError, RefusedError } from '../../src/errors.ts'
 import type { Entry } from '../../src/ledger/entry.ts'
 import type { ForeignEnvelope } from '../../src/ledger/foreign-envelope.ts'
-import type { Submission } from '../api/results.ts'
+import { leavesOf } from '../../src/ledger/group.ts'
+import type { EntrySubmission, Submission } from '../api/results.ts'
 import type { Stage } from '../api/stages.ts'
 import { type Sender, ServiceError } from '../kernel/service.ts'
 import { boundedLog } from '../platform/bounded-log.ts'
@@ -12,8 +12,9 @@ import { BoundedMap } from '../platform/bounded-map.ts'
 import type { Clock } from '../platform/clock.ts'
 import type { Logger } from '../platform/logger.ts'
 import { StoreError } from '../store/ledger-store.ts'
-import { EventBatches } from './intake/event-batches.ts'
+import { EventBatches, type EventBatchesPorts } from './intake/event-batches.ts'
 import type { StampedEvent } from './intake/gateway.ts'
+import { answerForLeaf, answerForLeaves, withEventAnswers } from './intake/group-answers.ts'
 import type { Pool } from './intake/pool.ts'
 import type { EntryVerdict, Rejection } from './intake/verdict.ts'
 import { type Answer, isAtLeast, type Place, type Waiters } from './intake/waiters.ts'
@@ -27,9 +28,7 @@ const REJECTIONS_MAX = 4_096
 /** Retry time while this node is no member, or its keys are replaced. Both may be so only for a moment. */
 const OUTSIDE_RETRY_MS = 5_000
 
-export interface SubmissionsPorts {
-  /** Signs for clients that have a token and no key. */
-  readonly gateway: Signer
+export interface SubmissionsPorts extends Pick<EventBatchesPorts, 'gateway' | 'hasGroups' | 'randomBytes'> {
   /** Whether the node is about to restart with another key of its gateway. */
   readonly replacesGateway: () => Promise<boolean>
   /** What to do if the ledger does not know the gateway's key. */
@@ -56,9 +55,11 @@ export class Submissions {
   constructor(ports: SubmissionsPorts) {
     this.#ports = ports
     this.#logger = boundedLog(ports.logger, ports.clock.elapsed)
-    const { gateway, pool, lifecycle, clock } = ports
+    const { gateway, hasGroups, randomBytes, pool, lifecycle, clock } = ports
     this.#batches = new EventBatches({
       gateway,
+      hasGroups,
+      randomBytes,
       clock,
       admit: (entry, keep, sender) => this.#admit(entry, keep, sender),
       judge: (event) => lifecycle.replica.judge(event),
@@ -71,15 +72,18 @@ export class Submissions {
    * Admits an entry. Answers when it has reached `stage`, or after `timeoutMs` with the stage that it has then. Throws
    * RefusedError, ServiceError overloaded, or ServiceError unavailable while the disk fails or this node is no member.
    */
-  submit(entry: Entry, stage: Stage, timeoutMs: number, sender?: Sender): Promise<Submission> {
+  async submit(entry: Entry, stage: Stage, timeoutMs: number, sender?: Sender): Promise<EntrySubmission> {
     const leftMs = this.#countdown(timeoutMs)
     const admit = () => this.#admit(entry, stage === 'pending', sender)
-    return this.#take(() => this.#follow(entry.id, stage, leftMs(), admit), sender)
+    return withEventAnswers(
+      entry,
+      await this.#take(() => this.#follow(entry.id, stage, leftMs(), admit), sender),
+    )
   }
 
   /**
-   * Like `submit`, for an event that the gateway signs. Events that arrive at the same time share an entry. Then the answer
-   * has the place of the event in it.
+   * Like `submit`, for an event that the gateway signs. Events that arrive at the same time share a signature. The answer is
+   * about the event's own leaf in a group, or has its place in a batch entry.
    */
   submitEvent(event: StampedEvent, stage: Stage, timeoutMs: number, sender: Sender): Promise<Submission> {
     const leftMs = this.#countdown(timeoutMs)
@@ -90,10 +94,15 @@ export class Submissions {
         try {
           const found = await seat
           if ('outcome' in found) return await this.#answerVerdict('', found, stage, leftMs())
-          const { id, position, of, admission } = found
-          const answer = await this.#follow(id, stage, leftMs(), () => admission)
+          const { id, leafId, position, of, admission } = found
+          // An event that has moved on need not wait for the answers about the others.
+          const admit = () => admission.then((verdict) => (seated.seat === seat ? verdict : split(id)))
+          const answer = await this.#follow(id, stage, leftMs(), admit)
           if (seated.seat === seat) {
-            return answer.id === id && of > 1 ? { ...answer, event: { position, of } } : answer
+            if (answer.id !== id || of === 1) return answer
+            return leafId
+              ? answerForLeaf(answer, leafId, of - position + 1)
+              : { ...answer, event: { position, of } }
           }
         } catch (error) {
           if (seated.seat === seat) throw await this.#gatewayFault(error)
@@ -182,10 +191,18 @@ export class Submissions {
   }
 
   /** An entry that was admitted here will never be ordered. Answers those who wait for it, and remembers why. */
-  rejected(id: string, rejection: Rejection): void {
+  rejected(id: string, rejection: Rejection, eventIds: readonly string[] = []): void {
     const found = this.#batches.rejected(id) ? split(id) : rejection
-    this.#rejections.set(id, found)
-    this.#ports.waiters.rejected(id, found)
+    const duplicates = rejection.outcome === 'duplicate' ? rejection.events : undefined
+    // A conflict names the entry of one event, which says nothing about the others.
+    const ofEvent =
+      found.outcome === 'conflict' ? ({ outcome: 'refused', error: found.error } as const) : found
+    const reject = (leaf: string, why: Rejection): void => {
+      this.#rejections.set(leaf, why)
+      this.#ports.waiters.rejected(leaf, why)
+    }
+    for (const [i, leaf] of eventIds.entries()) reject(leaf, duplicates?.[i] ?? ofEvent)
+    reject(id, found)
   }
 
   /** The error about an entry that this node does not have. It says why, if the entry was rejected lately. */
@@ -237,7 +254,7 @@ export class Submissions {
 
   #admit(entry: Entry, keep: boolean, sender?: Sender): Promise<EntryVerdict> {
     // It may be admitted this time.
-    this.#rejections.delete(entry.id)
+    for (const { id } of leavesOf(entry)) this.#rejections.delete(id)
     return this.#ports.lifecycle.replica.submit(entry, keep, sender)
   }
 
@@ -250,6 +267,10 @@ export class Submissions {
   ): Promise<Submission> {
     if (verdict.outcome === 'known') return this.#reach(id, stage, timeoutMs)
     if ('error' in verdict) throw verdict.error
+    if (verdict.events) {
+      const answers = verdict.events.map((each) => this.#answerVerdict(id, each, stage, timeoutMs))
+      return answerForLeaves(await Promise.all(answers))
+    }
     // The other entry may be known to the leader alone so far. Then this node waits for it as for any other.
     const other = { id: verdict.id, status: 'pending' } as const
     const answer = await this.#reach(verdict.id, stage, timeoutMs, other).catch((error: unknown) => {
@@ -295,10 +316,11 @@ export class Submissions {
     const reader = this.#ports.reader()
     const index = await reader.indexOf(id)
     if (index === undefined) {
-      if (pool.get(id)) {
-        await lifecycle.replica.keep(id)
+      const pooled = pool.withLeaf(id)
+      if (pooled) {
+        await lifecycle.replica.keep(pooled.id)
         // It may have been ordered during the write.
-        return pool.get(id) ? { id, status: 'pending' } : this.#look(id, unknown)
+        return pool.get(pooled.id) ? { id, status: 'pending' } : this.#look(id, unknown)
       }
       const found = this.#rejections.get(id) ?? unknown
       if (found) return found

@@ -1,4 +1,5 @@
 /** The ledger's JSON-RPC methods, in one table. */
+
 import { type Static, Type } from 'typebox'
 import { fromBase64, toBase64 } from '../../src/bytes.ts'
 import type { JsonObject } from '../../src/json.ts'
@@ -6,6 +7,7 @@ import { entryFromJson } from '../../src/ledger/entry.ts'
 import { fillIn } from '../../src/ledger/filled-in.ts'
 import { keyIdsOf, readForeignEnvelope, withKeyIds } from '../../src/ledger/foreign-envelope.ts'
 import { readGenesis } from '../../src/ledger/genesis.ts'
+import { wholeGroup } from '../../src/ledger/group.ts'
 import { firstPolicyOf } from '../../src/light/policy-history.ts'
 import { errorObject, publicError, rpcError } from '../api/errors.ts'
 import { OBSERVER_WAIT_MS_MAX, QUERY_LIMIT_DEFAULT, WAIT_MS_DEFAULT } from '../api/limits.ts'
@@ -26,14 +28,16 @@ export function ledgerMethods(service: LedgerService): readonly Method[] {
   return [
     method({
       name: 'entry.submit',
-      summary: 'Submits a signed entry and waits until it reaches the requested stage.',
-      params: s.params({ entry: r.Envelope, ...s.waiting('ordered') }),
-      result: r.Submission,
+      summary: 'Submits a signed entry or group, and waits until it reaches the requested stage.',
+      params: s.params({ entry: r.Envelope, events: Type.Optional(s.EventLeaves), ...s.waiting('ordered') }),
+      result: r.EntrySubmission,
       errors: SUBMISSION_ERRORS,
       needs: 'nothing',
       isIdempotent: true,
       waits: true,
-      async handle({ entry, wait = 'ordered', timeoutMs = WAIT_MS_DEFAULT }, { sender }) {
+      async handle({ entry, events, wait = 'ordered', timeoutMs = WAIT_MS_DEFAULT }, { sender }) {
+        if (events)
+          return service.submit(wholeGroup([...events, entry].map(entryFromJson)), wait, timeoutMs, sender)
         const given = readForeignEnvelope(entry)
         const keyids = keyIdsOf(given) ?? (await service.signers(given, sender))
         return service.submit(entryFromJson(withKeyIds(given, keyids)), wait, timeoutMs, sender)
@@ -293,6 +297,7 @@ export function ledgerMethods(service: LedgerService): readonly Method[] {
         const { name, role } = account ?? {}
         return {
           ledger: service.view().status.ledger,
+          rules: service.view().membership.rules,
           openReads,
           rights: ALL_RIGHTS.filter((right) => isAllowed({ account, openReads }, right)),
           ...(name !== undefined && { name }),

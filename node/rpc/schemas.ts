@@ -4,7 +4,7 @@
 import { type Static, type TProperties, Type } from 'typebox'
 import type { JsonObject } from '../../src/json.ts'
 import { TIMESTAMP_PATTERN } from '../../src/ledger/timestamp.ts'
-import { ATTRIBUTE_BYTES_MAX, BATCH_EVENTS_MAX, INDEX_MAX } from '../../src/limits.ts'
+import { ATTRIBUTE_BYTES_MAX, BATCH_EVENTS_MAX, GROUP_EVENTS_MAX, INDEX_MAX } from '../../src/limits.ts'
 import type { RpcErrorData } from '../api/errors.ts'
 import {
   EVENTS_PER_CALL_MAX,
@@ -45,6 +45,12 @@ export const EventList = Type.Array(
   },
 )
 /** The answer for an EventList. */
+export const EventLeaves = Type.Array(Type.Unsafe<JsonObject>({ type: 'object' }), {
+  minItems: 2,
+  maxItems: GROUP_EVENTS_MAX,
+  description: 'The event leaves of a signed group, in order. `entry` is then its signature leaf',
+})
+
 export const EventAnswers = Type.Object({
   events: Type.Array(
     Type.Union([
@@ -67,6 +73,9 @@ export const EventAnswers = Type.Object({
 export type AccessView = Static<typeof AccessView>
 export const AccessView = Type.Object({
   ledger: Type.String(),
+  rules: Optional(
+    Type.Integer({ description: 'The protocol version in effect. From 3 on, clients may sign groups' }),
+  ),
   openReads: Type.Boolean({ description: 'Everybody who can connect may read everything' }),
   name: Optional(Type.String({ description: 'The name of the token' })),
   role: Optional(Type.Enum([...ROLES])),

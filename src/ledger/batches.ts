@@ -4,26 +4,46 @@
  */
 import { utf8 } from '../bytes.ts'
 import type { JsonObject } from '../json.ts'
-import { BATCH_EVENTS_MAX, BATCH_PAYLOAD_BYTES_MAX } from '../limits.ts'
+import {
+  BATCH_EVENTS_MAX,
+  BATCH_PAYLOAD_BYTES_MAX,
+  GROUP_EVENTS_MAX,
+  GROUP_PAYLOAD_BYTES_MAX,
+} from '../limits.ts'
 import { audienceOf, type BatchingSender } from './audience.ts'
 
 /** Space for attributes that are added to an event: ledger, time, sender and place in the spool. */
 export const FILLED_IN_BYTES = 700
 
-/** The events of one entry. */
+/** How many events share a signature, and the bytes of their JSON. */
+export interface Capacity {
+  readonly events: number
+  readonly bytes: number
+}
+
+export const BATCH_CAPACITY: Capacity = { events: BATCH_EVENTS_MAX, bytes: BATCH_PAYLOAD_BYTES_MAX }
+export const GROUP_CAPACITY: Capacity = { events: GROUP_EVENTS_MAX, bytes: GROUP_PAYLOAD_BYTES_MAX }
+
+/** The events of one batch entry, or of one signed group. */
 export class Batch<T> {
   readonly events: T[] = []
+  readonly #capacity: Capacity
   readonly #ids = new Set<unknown>()
   #bytes = 0
 
+  constructor(capacity: Capacity = BATCH_CAPACITY) {
+    this.#capacity = capacity
+  }
+
   /**
-   * Adds an event, unless the entry is full or has one with the same id. An event that is too large for any entry is alone.
+   * Adds an event, unless there is no room or another has the same id. An event that may be too large for an entry is alone,
+   * so that its verdict does not depend on its company.
    * @param bytes length of its JSON text
    */
   add(event: T, id: unknown, bytes: number): boolean {
     // With a comma between two events, and the brackets.
-    const sum = this.#bytes + bytes + 2
-    const isFull = this.events.length === BATCH_EVENTS_MAX || sum > BATCH_PAYLOAD_BYTES_MAX
+    const sum = bytes > BATCH_PAYLOAD_BYTES_MAX ? Number.POSITIVE_INFINITY : this.#bytes + bytes + 2
+    const isFull = this.events.length === this.#capacity.events || sum > this.#capacity.bytes
     if (this.events.length > 0 && (isFull || this.#ids.has(id))) return false
     this.events.push(event)
     this.#ids.add(id)

@@ -6,20 +6,22 @@
 import { fromHex, toHex } from '../bytes.ts'
 import { keyId } from '../crypto/keys.ts'
 import { FormatError, RefusedError } from '../errors.ts'
-import { ENVELOPE_SIGNATURES_MAX } from '../limits.ts'
+import { ENTRY_BYTES_MAX, ENVELOPE_SIGNATURES_MAX } from '../limits.ts'
 import { atOnce } from '../steps.ts'
 import type { Block, SealPlace } from './block.ts'
 import { adminsOf, applyChange, type Change } from './change.ts'
-import type { Envelope } from './dsse.ts'
+import { type Envelope, groupPlaceOf } from './dsse.ts'
 import { type Entry, entryAt, type SignatureCheck, signatureCheck, uniqueIds } from './entry.ts'
 import type { EpochStatement } from './epoch-record.ts'
 import type { Claim } from './event.ts'
 import type { Genesis, GenesisParameters } from './genesis.ts'
+import { checkGroups, leavesOf } from './group.ts'
+import type { GroupStatement } from './group-statement.ts'
 import type { Submitter } from './member.ts'
-import type { Membership } from './membership.ts'
+import { checkMajority, type Membership } from './membership.ts'
 import { maySpeak } from './pattern.ts'
 import { PAYLOAD_TYPES } from './payload-types.ts'
-import { EPOCH_RULES } from './rules.ts'
+import { EPOCH_RULES, GROUP_RULES } from './rules.ts'
 
 /** The part of the chain's state that is needed to check the next block. */
 export interface ChainState {
@@ -87,7 +89,7 @@ export interface CheckedBlock {
   readonly entries: readonly Entry[]
   /** The signature of the seal. The block is valid only if this and all `entrySignatures` verify. */
   readonly sealSignature: SignatureCheck
-  /** The signatures of each entry, in the order of the entries. */
+  /** The signatures of each entry, in the order of the entries. An event leaf has none: its signature leaf covers it. */
   readonly entrySignatures: readonly (readonly SignatureCheck[])[]
 }
 
@@ -160,7 +162,7 @@ export function* checkBlockInSteps(
       ids.add(id)
     }
     // The root of the seal proves its hash. The signature went with the content.
-    entrySignatures.push(entry.hole ? [] : checkEntry(state, entry))
+    entrySignatures.push(entry.hole ? [] : checkLeaf(state, entry))
     if (entry.change) changes++
     entries.push(entry)
     bytes += leaf.length
@@ -168,12 +170,13 @@ export function* checkBlockInSteps(
     bytes = 0
     yield
   }
+  checkGroups(entries)
   if (changes > 1) throw new RefusedError('bad-change', 'A block carries at most one membership change.')
   return { entries, sealSignature: signatureCheck(sealEnvelope, 0, proposer.nodeKey), entrySignatures }
 }
 
 /**
- * Checks whether this ledger accepts an entry. An event needs the signature of a known submitter that may log every
+ * Checks whether this ledger accepts an entry or a whole group. An event needs the signature of a known submitter that may log every
  * source and type in it, and must not name another ledger. A membership change must fit the current members. It has enough
  * admins' signatures, and so has a decision. An epoch leaf has those of enough validators.
  * Returns the signatures that the caller must verify. Throws RefusedError.
@@ -182,7 +185,33 @@ export function checkEntry(
   state: Pick<ChainState, 'parameters' | 'membership' | 'size'>,
   entry: Entry,
 ): SignatureCheck[] {
-  const { envelope, claims, change, epoch } = entry
+  const { leaves, group, envelope, bytes } = entry
+  if (!leaves && (group || groupPlaceOf(envelope)))
+    throw new RefusedError('not-permitted', 'A leaf of a group cannot be submitted without the others.')
+  const { blockEntries, blockBytes } = state.parameters.limits
+  if (leaves && (leaves.length > blockEntries || bytesInBlock(entry) > blockBytes - ENTRY_BYTES_MAX)) {
+    const message = 'The group does not fit into a block of this ledger. Send fewer events at once.'
+    throw new RefusedError('not-permitted', message, { bytes: bytes.length, blockEntries, blockBytes })
+  }
+  return checkLeaf(state, entry)
+}
+
+/** The bytes that an entry or a whole group adds to a block, where each leaf follows its u16 length. */
+export function bytesInBlock(entry: Entry): number {
+  return leavesOf(entry).reduce((sum, { bytes }) => sum + 2 + bytes.length, 0)
+}
+
+/** Like `checkEntry`, but it leaves it to the caller that groups are whole. */
+function checkLeaf(
+  state: Pick<ChainState, 'parameters' | 'membership' | 'size'>,
+  entry: Entry,
+): SignatureCheck[] {
+  const { envelope, claims, change, epoch, group } = entry
+  if (group) checkGroupStatement(state, group)
+  if (state.membership.rules >= GROUP_RULES && (entry.leaves?.some(isRelaxed) ?? isRelaxed(entry))) {
+    const message = 'An event needs URIs as "source" and "dataschema", and a media type that fits its data.'
+    throw new RefusedError('not-permitted', message)
+  }
   if (epoch) return checkEpoch(state, envelope, epoch)
   if (change) return checkChange(state, envelope, change)
   if (envelope.payloadType === PAYLOAD_TYPES.decision) return checkDecision(state, envelope, claims)
@@ -195,7 +224,24 @@ export function checkEntry(
     throw new RefusedError('unknown-key', `No submitter of this ledger has the key ${keyid}.`, { keyid })
   }
   checkPermission(submitter, claims, state.parameters.ledger)
-  return [signatureCheck(envelope, 0, submitter.key)]
+  return groupPlaceOf(envelope) ? [] : [signatureCheck(envelope, 0, submitter.key)]
+}
+
+function isRelaxed(entry: Entry): boolean {
+  return entry.isRelaxed === true
+}
+
+function checkGroupStatement(
+  { parameters, membership: { rules } }: Pick<ChainState, 'parameters' | 'membership'>,
+  { ledger }: GroupStatement,
+): void {
+  if (ledger !== parameters.ledger)
+    throw new RefusedError('wrong-ledger', `The group was signed for ledger ${ledger}.`, { ledger })
+  if (rules >= GROUP_RULES) return
+  const message =
+    `Signed groups need protocol version ${GROUP_RULES}, and this ledger has version ${rules}. ` +
+    'Sign the events as entries, or have the admins run "qat ledger member rules".'
+  throw new RefusedError('groups-not-active', message, { rules })
 }
 
 /**
@@ -232,7 +278,8 @@ function checkChange(
   if (ledger !== parameters.ledger) {
     throw new RefusedError('wrong-ledger', `The change was signed for ledger ${ledger}.`, { ledger })
   }
-  applyChange(membership, change)
+  const after = applyChange(membership, change)
+  if (membership.rules >= GROUP_RULES) checkMajority(after, membership)
   return adminSignatures(membership, envelope)
 }
 

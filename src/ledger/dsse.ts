@@ -3,20 +3,35 @@
  * payloadType, signatures: [{keyid, sig}]}`. These bytes are the leaf of the tree. The payload stays byte for byte
  * as its producer signed it.
  */
-import { concat, fromBase64, fromUtf8, toBase64, utf8 } from '../bytes.ts'
+import { concat, equalBytes, fromBase64, fromUtf8, toBase64, utf8 } from '../bytes.ts'
 import { keyId } from '../crypto/keys.ts'
 import type { PublicKey, Signer } from '../crypto/suite.ts'
 import { ML_DSA } from '../crypto/suite.ts'
 import { FormatError } from '../errors.ts'
-import { array, fields, type Json, parseJson, text } from '../json.ts'
+import { array, count, fields, type Json, parseJson, text } from '../json.ts'
 import { ENTRY_BYTES_MAX, ENVELOPE_SIGNATURES_MAX } from '../limits.ts'
-import { tooLarge } from './payload-types.ts'
+import { groupSize } from './group-statement.ts'
+import { PAYLOAD_TYPES, tooLarge } from './payload-types.ts'
+
+/** Where an event leaf is in its signed group. */
+export type GroupPlace = {
+  /** From 0. */
+  readonly position: number
+  /** 16 random bytes in base64. */
+  readonly salt: string
+  /** The number of event leaves. */
+  readonly size: number
+}
 
 export interface EnvelopeSignature {
   /** RFC 7638 thumbprint of the signer's AKP key: 43 characters of base64url. */
   readonly keyid: string
   readonly sig: Uint8Array
+  /** Only in an event leaf, whose `sig` is empty: the key has signed the signature leaf of this group. */
+  readonly group?: GroupPlace
 }
+
+type SpelledSignature = { readonly group?: GroupPlace; readonly keyid: string; readonly sig: string }
 
 export interface Envelope {
   readonly payload: Uint8Array
@@ -27,6 +42,22 @@ export interface Envelope {
 // base64url of 32 bytes has 43 characters. The last one carries four bits, and its two spare bits are zero.
 const KEY_ID = /^[A-Za-z0-9_-]{42}[AEIMQUYcgkosw048]$/
 const SIGNATURE_SIZES = new Set(Object.values(ML_DSA).map((sizes) => sizes.signature))
+const SALT = /^[A-Za-z0-9+/]{21}[AQgw]==$/
+const GROUP_PLACE = /"group":\{"position":(0|[1-9]\d{0,2}),"salt":"([^"]{24})","size":([1-9]\d{0,2})\},/y
+const EVENT_LEAF_END = utf8('"sig":""}]}')
+
+/** The `sig` of an event leaf. */
+export const NO_SIGNATURE: Uint8Array = new Uint8Array(0)
+
+/** Undefined unless the envelope is an event leaf. */
+export function groupPlaceOf({ signatures }: Envelope): GroupPlace | undefined {
+  return signatures[0]?.group
+}
+
+/** Whether a leaf is an event leaf, if it is valid at all. */
+export function isEventLeaf(leaf: Uint8Array): boolean {
+  return equalBytes(leaf.subarray(-EVENT_LEAF_END.length), EVENT_LEAF_END)
+}
 
 export function isKeyId(text: string): boolean {
   return KEY_ID.test(text)
@@ -71,11 +102,7 @@ export function envelopeBy(
 
 /** Encodes an envelope in canonical form. Throws FormatError too-large if it exceeds a leaf. */
 export function encodeEnvelope(envelope: Envelope): Uint8Array {
-  return spell(
-    toBase64(envelope.payload),
-    envelope.payloadType,
-    envelope.signatures.map(({ keyid, sig }) => ({ keyid, sig: toBase64(sig) })),
-  )
+  return spell(toBase64(envelope.payload), envelope.payloadType, envelope.signatures.map(signatureToJson))
 }
 
 /** Decodes an envelope in canonical form, and rejects any other encoding of it. Throws FormatError. */
@@ -131,6 +158,13 @@ function takeApart(spelled: string, bytes: Uint8Array): Json | undefined {
     if (long() !== recent[name]) recent[name] = fromUtf8(bytes.subarray(start, at))
     return recent[name]
   }
+  const groupPlace = (): GroupPlace | undefined => {
+    GROUP_PLACE.lastIndex = at
+    const found = GROUP_PLACE.exec(spelled)
+    if (!found) return undefined
+    at = GROUP_PLACE.lastIndex
+    return { position: Number(found[1]), salt: found[2]!, size: Number(found[3]) }
+  }
   if (!skip('{"payload":"')) return undefined
   const payload = long()
   if (!skip('","payloadType":"')) return undefined
@@ -138,12 +172,14 @@ function takeApart(spelled: string, bytes: Uint8Array): Json | undefined {
   if (!skip('","signatures":[')) return undefined
   const signatures: Json[] = []
   do {
-    if (!skip('{"keyid":"')) return undefined
+    if (!skip('{')) return undefined
+    const group = groupPlace()
+    if (!skip('"keyid":"')) return undefined
     const keyid = short('keyid')
     if (!skip('","sig":"')) return undefined
     const sig = long()
     if (!skip('"}')) return undefined
-    signatures.push({ keyid, sig })
+    signatures.push(group ? { group, keyid, sig } : { keyid, sig })
   } while (skip(','))
   return skip(']}') && at === spelled.length ? { payload, payloadType, signatures } : undefined
 }
@@ -153,8 +189,12 @@ export function envelopeToJson({ payload, payloadType, signatures }: Envelope): 
   return {
     payload: toBase64(payload),
     payloadType,
-    signatures: signatures.map(({ keyid, sig }) => ({ keyid, sig: toBase64(sig) })),
+    signatures: signatures.map(signatureToJson),
   }
+}
+
+function signatureToJson({ group, keyid, sig }: EnvelopeSignature): SpelledSignature {
+  return group ? { group, keyid, sig: '' } : { keyid, sig: toBase64(sig) }
 }
 
 /**
@@ -164,7 +204,7 @@ export function envelopeToJson({ payload, payloadType, signatures }: Envelope): 
 export function respell(value: Json): { envelope: Envelope; bytes: Uint8Array } {
   const envelope = envelopeFromJson(value)
   // `envelopeFromJson` has checked that the base64 is canonical, so it need not be encoded again.
-  const { payload, signatures } = value as { payload: string; signatures: { keyid: string; sig: string }[] }
+  const { payload, signatures } = value as { payload: string; signatures: SpelledSignature[] }
   return { envelope, bytes: spell(payload, envelope.payloadType, signatures) }
 }
 
@@ -183,15 +223,25 @@ export function envelopeFromJson(value: Json | undefined): Envelope {
   if (signatures.length > 1 && new Set(signatures.map(({ keyid }) => keyid)).size !== signatures.length) {
     throw new FormatError('bad-field', 'Two signatures name the same key.')
   }
+  if (
+    signatures.some(({ group }) => group) &&
+    (signatures.length > 1 || payloadType !== PAYLOAD_TYPES.event)
+  ) {
+    throw new FormatError('bad-field', 'A leaf with "group" has one CloudEvent, and names one key.')
+  }
   return { payload: fromBase64(envelope.payload), payloadType, signatures }
 }
 
 function signatureFromJson(value: Json): EnvelopeSignature {
-  const { keyid, sig } = fields(value, 'A signature', ['keyid', 'sig'])
+  const { group, keyid, sig } = fields(value, 'A signature', ['keyid', 'sig'], ['group'])
   if (typeof keyid !== 'string' || !isKeyId(keyid)) {
     throw new FormatError('bad-field', '"keyid" must be an RFC 7638 thumbprint: 43 characters of base64url.')
   }
   if (typeof sig !== 'string') throw new FormatError('bad-field', '"sig" must be a base64 text.')
+  if (group !== undefined) {
+    if (sig !== '') throw new FormatError('bad-field', 'Beside "group", "sig" must be empty.')
+    return { group: groupPlaceFromJson(group), keyid, sig: NO_SIGNATURE }
+  }
   const bytes = fromBase64(sig)
   if (!SIGNATURE_SIZES.has(bytes.length)) {
     throw new FormatError('bad-field', `No ML-DSA signature has ${bytes.length} bytes.`, {
@@ -201,16 +251,27 @@ function signatureFromJson(value: Json): EnvelopeSignature {
   return { keyid, sig: bytes }
 }
 
+function groupPlaceFromJson(value: Json): GroupPlace {
+  const found = fields(value, '"group"', ['position', 'salt', 'size'])
+  const { salt } = found
+  if (typeof salt !== 'string' || !SALT.test(salt))
+    throw new FormatError('bad-field', '"salt" must be 16 bytes in base64.')
+  const place = { position: count(found.position, '"position"'), salt, size: groupSize(found.size) }
+  if (place.position < place.size) return place
+  throw new FormatError('bad-field', '"position" counts from 0, and must be less than "size".')
+}
+
+function spellSignature({ group, keyid, sig }: SpelledSignature): string {
+  const place = group && `"group":{"position":${group.position},"salt":"${group.salt}","size":${group.size}},`
+  return `{${place ?? ''}"keyid":"${keyid}","sig":"${sig}"}`
+}
+
 /**
  * Writes RFC 8785 directly: the member names are in order, and the values, which were checked when read, need no
  * escaping.
  */
-function spell(
-  payload: string,
-  payloadType: string,
-  signatures: readonly { keyid: string; sig: string }[],
-): Uint8Array {
-  const list = signatures.map(({ keyid, sig }) => `{"keyid":"${keyid}","sig":"${sig}"}`).join(',')
+function spell(payload: string, payloadType: string, signatures: readonly SpelledSignature[]): Uint8Array {
+  const list = signatures.map(spellSignature).join(',')
   const spelled = utf8(`{"payload":"${payload}","payloadType":"${payloadType}","signatures":[${list}]}`)
   if (spelled.length > ENTRY_BYTES_MAX) {
     throw tooLarge('The signed entry', payloadType, spelled.length)

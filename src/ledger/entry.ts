@@ -7,6 +7,7 @@ import { toHex, utf8 } from '../bytes.ts'
 import { sha256 } from '../crypto/hash.ts'
 import { keyId } from '../crypto/keys.ts'
 import type { PublicKey, SignatureSuite, Signer } from '../crypto/suite.ts'
+import { FormatError } from '../errors.ts'
 import type { Json } from '../json.ts'
 import { leafHash } from '../merkle/hash.ts'
 import type { Block } from './block.ts'
@@ -14,6 +15,7 @@ import { type Change, decodeChange } from './change.ts'
 import { decodeEnvelope, type Envelope, encodeEnvelope, pae, respell, signEnvelope } from './dsse.ts'
 import { decodeEpochPayload, type EpochStatement } from './epoch-record.ts'
 import { type Claim, readClaims, readNewClaims } from './event.ts'
+import { decodeGroupStatement, type GroupStatement } from './group-statement.ts'
 import type { Hole } from './hole.ts'
 import { PAYLOAD_TYPES } from './payload-types.ts'
 
@@ -25,12 +27,21 @@ export interface Entry {
   /** `hash` in hex: the entry's id. */
   readonly id: string
   readonly envelope: Envelope
-  /** The events in the entry; empty for a membership change and an epoch leaf. */
+  /** The events in the entry; empty for a membership change, an epoch leaf and a signature leaf. */
   readonly claims: readonly Claim[]
   /** The change of membership that the entry carries, if it carries one. */
   readonly change?: Change
   /** Set for an epoch leaf. */
   readonly epoch?: EpochStatement
+  /** Set for the signature leaf of a group, and for a whole group. */
+  readonly group?: GroupStatement
+  /**
+   * Set for a whole group before it is in a block (group.ts): its event leaves, then its signature leaf. It has the id and the
+   * envelope of the signature leaf, and the bytes, claims and names of all leaves.
+   */
+  readonly leaves?: readonly Entry[]
+  /** An event meets only the relaxed rules of the first release. */
+  readonly isRelaxed?: true
   /**
    * The names under which a ledger records the content once: a CloudEvent has its source and id, and a statement, which
    * has no id, its signer and payload. So a repeated submission is detected although its signature differs. An epoch leaf
@@ -60,7 +71,16 @@ export function decodeEntry(bytes: Uint8Array, hash: Uint8Array = leafHash(bytes
       names: [`epoch ${epoch.record.number}`],
     }
   }
-  return entryOf(bytes, hash, envelope, readPayload(envelope.payloadType, envelope.payload, readClaims))
+  const { payloadType, payload } = envelope
+  try {
+    return entryOf(bytes, hash, envelope, readPayload(payloadType, payload, readNewClaims))
+  } catch (error) {
+    if (!(error instanceof FormatError)) throw error
+    return {
+      ...entryOf(bytes, hash, envelope, readPayload(payloadType, payload, readClaims)),
+      isRelaxed: true,
+    }
+  }
 }
 
 const NO_BYTES = new Uint8Array(0)
@@ -81,9 +101,10 @@ export function entryAt({ leaves, leafHashes, holes }: Block, place: number): En
 /**
  * Hashes that a chain has only once: that of the leaf, and for a decision that of its payload, too. Otherwise a lying
  * proposer could repeat an old decision as a new leaf, with the admins' signatures in another order or without some of them.
- * An epoch leaf has that of its number, so that an epoch has one record.
+ * An epoch leaf has that of its number, so that an epoch has one record. A whole group has those of its leaves.
  */
-export function uniqueHashes({ hash, envelope, epoch }: Entry): readonly Uint8Array[] {
+export function uniqueHashes({ hash, envelope, epoch, leaves }: Entry): readonly Uint8Array[] {
+  if (leaves) return leaves.map((leaf) => leaf.hash)
   if (epoch) return [hash, epochNumberHash(epoch.record.number)]
   return envelope.payloadType === PAYLOAD_TYPES.decision ? [hash, sha256(envelope.payload)] : [hash]
 }
@@ -105,6 +126,13 @@ export function epochNumberHash(number: number): Uint8Array {
 export function entryFromJson(value: Json): Entry {
   const { envelope, bytes } = respell(value)
   const content = readPayload(envelope.payloadType, envelope.payload, readNewClaims)
+  return entryOf(bytes, leafHash(bytes), envelope, content)
+}
+
+/** Like `entryFromJson`, for an envelope that this program has made. */
+export function entryFromEnvelope(envelope: Envelope): Entry {
+  const content = readPayload(envelope.payloadType, envelope.payload, readNewClaims)
+  const bytes = encodeEnvelope(envelope)
   return entryOf(bytes, leafHash(bytes), envelope, content)
 }
 
@@ -134,17 +162,18 @@ export function eventName(source: string, id: string): string {
   return JSON.stringify([source, id])
 }
 
-type Content = Pick<Entry, 'claims' | 'change'>
+type Content = Pick<Entry, 'claims' | 'change' | 'group'>
 
 function readPayload(payloadType: string, payload: Uint8Array, read: typeof readClaims): Content {
   if (payloadType === PAYLOAD_TYPES.change) return { claims: [], change: decodeChange(payload) }
+  if (payloadType === PAYLOAD_TYPES.group) return { claims: [], group: decodeGroupStatement(payload) }
   return { claims: read(payloadType, payload) }
 }
 
 function entryOf(bytes: Uint8Array, hash: Uint8Array, envelope: Envelope, content: Content): Entry {
-  const { claims, change } = content
+  const { claims, change, group } = content
   const entry = { bytes, hash, id: toHex(hash), envelope, claims, names: namesOf(envelope, claims) }
-  return change ? { ...entry, change } : entry
+  return change || group ? { ...entry, ...content } : entry
 }
 
 /** A signature to verify. Verification is slow, so the caller does it in parallel. */

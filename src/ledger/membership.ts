@@ -168,8 +168,8 @@ export function orderingQuorum({
 }
 
 /**
- * Throws if a new ledger or a new change lets half of the validators, or fewer, make a certificate. This is
- * no rule for blocks: the first release allowed it. Such a ledger may keep its numbers.
+ * Throws if a new ledger or a new change lets half of the validators, or fewer, make a certificate. Before protocol
+ * version 3 this is no rule for blocks: the first release allowed it. Such a ledger may keep its numbers.
  */
 export function checkMajority(after: Membership, before?: Membership): void {
   const isKept = after.cosigners === before?.cosigners && after.validators.length === before.validators.length

@@ -14,6 +14,8 @@ export const PAYLOAD_TYPES = {
   decision: 'application/vnd.quantum-audit-trail.decision+json',
   /** The record of an epoch: one CloudEvent, signed by a quorum of validators. Protocol version 2. */
   epoch: 'application/vnd.quantum-audit-trail.epoch+json',
+  /** The signature leaf of a signed group, by its submitter. Protocol version 3. */
+  group: 'application/vnd.quantum-audit-trail.group+json',
   seal: 'application/vnd.quantum-audit-trail.seal+json',
   /** Never a leaf: a node's announcement of its own state to its peers. */
   status: 'application/vnd.quantum-audit-trail.status+json',
@@ -37,8 +39,8 @@ export function tooLarge(what: string, payloadType: string, bytes: number): Form
 }
 
 /**
- * The types that submitters may send. Admins may also send changes and decisions. All other leaves come from genesis or
- * from validators.
+ * The types in which submitters send events. They also send the signature leaves of groups, and admins send changes and
+ * decisions. All other leaves come from genesis or from validators.
  */
 export const SUBMITTED: readonly string[] = [PAYLOAD_TYPES.event, PAYLOAD_TYPES.batch, PAYLOAD_TYPES.inToto]
 

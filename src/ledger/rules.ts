@@ -8,14 +8,18 @@
  * |---|---|
  * | 1 | the rules of FORMATS.md |
  * | 2 | epoch leaves |
+ * | 3 | signed groups, the names of subjects in epochs, and the strict rules for events and cosigners |
  */
 import { RefusedError } from '../errors.ts'
 
 /** The newest version of the rules that this release knows. */
-export const RULES = 2
+export const RULES = 3
 
 /** The first version with epoch leaves. */
 export const EPOCH_RULES = 2
+
+/** The first version with signed groups. */
+export const GROUP_RULES = 3
 
 /** Throws RefusedError `unknown-rules` if `rules` are newer than those that this release knows. */
 export function checkRules(rules: number, known: number): void {

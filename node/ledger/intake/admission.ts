@@ -24,6 +24,7 @@ import type { LedgerStore } from '../../store/ledger-store.ts'
 import { judgeEpochRequest } from './epoch-requests.ts'
 import { untimely } from './event-time.ts'
 import type { Pool } from './pool.ts'
+import { type EarlierLeaf, isJudgedByEvent, judgeRepeated, recordedLeaves } from './repeated-events.ts'
 import {
   compareEvents,
   type EntryVerdict,
@@ -53,6 +54,9 @@ const VERIFY_LIMITS: FairQueueLimits = {
  * be in one entry.
  */
 const COMPARED_MAX = 16
+
+/** A verdict, or the index of a recorded leaf that has one of the entry's events. */
+type Earlier = EntryVerdict | { readonly outcome: 'recorded'; readonly index: number }
 
 export class Admission {
   readonly #store: LedgerStore
@@ -121,7 +125,7 @@ export class Admission {
     const { height } = this.#store.tip
     const before = await this.#findEarlier(entry)
     // The other verdicts tell what the ledger has, so the sender must first show that it may sign such an event.
-    if (before && (accepted || before.outcome === 'known')) return before
+    if (before && (accepted || before.outcome === 'known')) return this.#conclude(entry, before)
     const known = sender?.known ? sender.name : undefined
     // A forged signature can name any submitter. So room is only checked here, and taken after the verification.
     const hasRoom = () =>
@@ -136,7 +140,7 @@ export class Admission {
     await earlier
     // Other entries were admitted and applied meanwhile. Blocks applied from here on look into the pool themselves.
     const meanwhile = await this.#findEarlier(entry, before ? undefined : height)
-    if (meanwhile) return meanwhile
+    if (meanwhile) return this.#conclude(entry, meanwhile)
     // A change of membership that was applied meanwhile has checked the pool before this entry was in it.
     if (state.membership !== this.#store.state.membership) {
       const now = judgeEntry(this.#store.state, entry)
@@ -155,7 +159,8 @@ export class Admission {
     const refused = judgeEntry(this.#store.state, entry).rejection ?? this.#judgeTimes(entry)
     if (refused) return refused
     const earlier = await this.#findEarlier(entry)
-    return earlier && isRejection(earlier) ? earlier : undefined
+    const verdict = earlier && (await this.#conclude(entry, earlier))
+    return verdict && isRejection(verdict) ? verdict : undefined
   }
 
   /**
@@ -218,26 +223,47 @@ export class Admission {
   }
 
   /**
-   * The verdict on an entry if the chain or the pool has the same leaf or one of the same CloudEvents.
+   * Whether the chain or the pool has the same leaf or one of the same CloudEvents.
    * @param searched the chain up to this height is known to have neither
    */
-  async #findEarlier(entry: Entry, searched = -1): Promise<EntryVerdict | undefined> {
+  async #findEarlier(entry: Entry, searched = -1): Promise<Earlier | undefined> {
     let recorded: { readonly leaf?: number | undefined; readonly event?: number | undefined } = {}
     for (let height = searched; height < this.#store.tip.height; ) {
       height = this.#store.tip.height
       recorded = await this.#store.leaves.recorded(entry)
     }
     if (recorded.leaf !== undefined) return { outcome: 'known' }
-    const pooled = this.#judgeByPool(entry)
-    if (pooled || recorded.event === undefined) return pooled
-    return compareEvents(entry, await this.#compared.get(recorded.event), recorded.event)
+    if (recorded.event === undefined) return this.#judgeByPool(entry)
+    return { outcome: 'recorded', index: recorded.event }
+  }
+
+  /** Compares the events with recorded ones. That may read many blocks, so it is not done for an unverified signature. */
+  async #conclude(entry: Entry, earlier: Earlier): Promise<EntryVerdict> {
+    if (earlier.outcome !== 'recorded') return earlier
+    const { index } = earlier
+    // Before any await: what leaves the pool meanwhile is found in the chain.
+    const pooled = this.#pooledLeaves(entry)
+    const read = (at: number): Promise<Entry> => this.#compared.get(at)
+    const first = await read(index)
+    if (!isJudgedByEvent(entry, first)) return compareEvents(entry, first, index)
+    const recorded = await recordedLeaves(entry, this.#store.leaves, read)
+    return judgeRepeated(
+      entry,
+      recorded.map((found, i) => found ?? pooled[i]),
+    )
   }
 
   /** The verdict on an entry if the pool has the same leaf or one of the same CloudEvents. */
   #judgeByPool(entry: Entry): EntryVerdict | undefined {
     if (this.#pool.get(entry.id)) return { outcome: 'known' }
-    const rival = this.#findInPool(entry)
-    return rival && compareEvents(entry, rival)
+    return this.#findInPool(entry) && judgeRepeated(entry, this.#pooledLeaves(entry))
+  }
+
+  #pooledLeaves({ names }: Entry): (EarlierLeaf | undefined)[] {
+    return names.map((name) => {
+      const leaf = this.#pool.leafWithEvent(name)
+      return leaf && { leaf }
+    })
   }
 
   #findInPool(entry: Entry): Entry | undefined {

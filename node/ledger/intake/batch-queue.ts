@@ -1,9 +1,12 @@
 /** Events that wait for the gateway's signature, and which of them share an entry. Pure. */
-import { Batch } from '../../../src/ledger/batches.ts'
+import { BATCH_CAPACITY, Batch, GROUP_CAPACITY } from '../../../src/ledger/batches.ts'
 import type { Claim } from '../../../src/ledger/event.ts'
 
+/** The audience of all events that go into signed groups. */
+export const GROUPED = 'grouped'
+
 export interface WaitingEvent {
-  readonly claim: Pick<Claim, 'id'>
+  readonly claim: Pick<Claim, 'id' | 'source'>
   /** Equal for events that may share an entry: see `audienceOf`. */
   readonly audience: string
   /** Length of its JSON text. */
@@ -27,12 +30,13 @@ export class BatchQueue<Event extends WaitingEvent> {
     const { audience, claim, bytes, dueMs } = event
     const line = this.#waiting.get(audience) ?? { batches: [], dueMs }
     this.#waiting.set(audience, line)
-    if (line.batches.at(-1)?.add(event, claim.id, bytes)) {
+    const name = `${claim.source}\n${claim.id}`
+    if (line.batches.at(-1)?.add(event, name, bytes)) {
       line.dueMs = Math.min(line.dueMs, dueMs)
       return
     }
-    const batch = new Batch<Event>()
-    batch.add(event, claim.id, bytes)
+    const batch = new Batch<Event>(audience === GROUPED ? GROUP_CAPACITY : BATCH_CAPACITY)
+    batch.add(event, name, bytes)
     line.batches.push(batch)
     line.dueMs = dueMs
   }

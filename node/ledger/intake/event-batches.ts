@@ -1,22 +1,25 @@
 /**
- * The gateway signs events that arrive at the same time as one entry. While the ledger is idle, it signs an event at once.
+ * The gateway signs events that arrive at the same time as one group, or before protocol version 3 as batch entries.
+ * While the ledger is idle, it signs an event at once.
  * Events that come while a signature is under way, or soon after it began, share the next one. Under load, an event also waits
  * for the batch window.
  *
  * If the ledger cannot take an entry because of some of its events, each of these gets its own verdict, and the others go
  * into another entry.
  */
+import { utf8 } from '../../../src/bytes.ts'
 import { keyId } from '../../../src/crypto/keys.ts'
 import type { Signer } from '../../../src/crypto/suite.ts'
 import { QatError } from '../../../src/errors.ts'
 import type { Entry } from '../../../src/ledger/entry.ts'
+import { signGroup } from '../../../src/ledger/group.ts'
 import type { EventPlace } from '../../api/results.ts'
 import type { Sender } from '../../kernel/service.ts'
 import type { Clock } from '../../platform/clock.ts'
 import { FairQueue, type FairQueueLimits } from '../../platform/fair-queue.ts'
 import { isArchiveError } from '../../store/blocks/archive/api.ts'
 import { overloaded } from './admission.ts'
-import { BatchQueue } from './batch-queue.ts'
+import { BatchQueue, GROUPED } from './batch-queue.ts'
 import { BatchWindow } from './batch-window.ts'
 import { draftEntry, type StampedEvent, signBatch } from './gateway.ts'
 import { type EntryVerdict, isRejection, type Rejection } from './verdict.ts'
@@ -37,6 +40,10 @@ const LIMITS: FairQueueLimits = {
 
 export interface EventBatchesPorts {
   readonly gateway: Signer
+  /** Whether the ledger's protocol version has signed groups. */
+  readonly hasGroups: () => boolean
+  /** For the salts of event leaves. */
+  readonly randomBytes: (length: number) => Uint8Array
   readonly clock: Pick<Clock, 'elapsed' | 'after' | 'soon'>
   /** @param keep whether to put the entry on disk, so that it may be acknowledged as pending */
   readonly admit: (entry: Entry, keep: boolean, sender: Sender) => Promise<EntryVerdict>
@@ -51,6 +58,8 @@ export interface EventBatchesPorts {
 /** An entry that the gateway has signed. `admission` settles once the entry has been checked. */
 export interface Seat extends EventPlace {
   readonly id: string
+  /** In a group: the id of the event's own leaf. */
+  readonly leafId: string | undefined
   readonly admission: Promise<EntryVerdict>
 }
 
@@ -125,11 +134,16 @@ export class EventBatches {
    * @param timeoutMs how long the sender waits
    */
   add(event: StampedEvent, sender: Sender, keep: boolean, timeoutMs: number): SeatedEvent {
-    const { clock, hasPending } = this.#ports
+    const { clock, hasPending, hasGroups } = this.#ports
     const nowMs = clock.elapsed()
     if (this.#running > 0 || this.#alarm || hasPending()) this.#window.busy(nowMs)
     const windowMs = keep ? 0 : this.#window.msFor(nowMs, timeoutMs)
-    const waiting = new Waiting(event, sender, keep, nowMs + windowMs)
+    const waiting = new Waiting(
+      hasGroups() ? { ...event, audience: GROUPED } : event,
+      sender,
+      keep,
+      nowMs + windowMs,
+    )
     const { name, connection: part, known } = sender
     const source = { name, known, ...(part !== undefined && { part }) }
     this.#turns.run(source, waiting.bytes, () => this.#join(waiting)).catch(waiting.fail)
@@ -224,14 +238,17 @@ export class EventBatches {
   async #record(events: readonly Waiting[]): Promise<void> {
     if (events.length === 0) return
     try {
-      const entry = await signBatch(
-        events.map(({ stamped }) => stamped),
-        this.#ports.gateway,
-      )
+      const entry = await this.#sign(events.map(({ stamped }) => stamped))
       this.#window.signed(entry.id, this.#ports.clock.elapsed())
       const { promise: admission, resolve } = Promise.withResolvers<EntryVerdict>()
       for (const [i, event] of events.entries()) {
-        event.sit({ id: entry.id, position: i + 1, of: events.length, admission })
+        event.sit({
+          id: entry.id,
+          leafId: entry.leaves?.[i]!.id,
+          position: i + 1,
+          of: events.length,
+          admission,
+        })
       }
       // The senders begin to wait for the entry before it leaves this node, so that they miss nothing.
       await null
@@ -246,6 +263,18 @@ export class EventBatches {
     } catch (error) {
       for (const event of events) event.fail(error)
     }
+  }
+
+  #sign(events: readonly StampedEvent[]): Promise<Entry> {
+    const { gateway, randomBytes } = this.#ports
+    const { audience, claim } = events[0]!
+    if (audience !== GROUPED || events.length === 1) return signBatch(events, gateway)
+    return signGroup(
+      events.map(({ text }) => utf8(text)),
+      claim.ledger!,
+      gateway,
+      randomBytes,
+    )
   }
 
   async #admit(entry: Entry, events: readonly Waiting[]): Promise<EntryVerdict> {

@@ -3,9 +3,9 @@
  * and when they have not been ordered for a while.
  */
 import type { Entry } from '../../../src/ledger/entry.ts'
-import { encodeEntryBundle } from '../../../src/merkle/tiles.ts'
 import { FRAME, type Network } from '../../net/network.ts'
 import type { Clock } from '../../platform/clock.ts'
+import { entryFrames } from './entry-frames.ts'
 import type { Pool } from './pool.ts'
 
 /** Retry time for entries whose frame may have been lost. Ordering takes less than this under load. */
@@ -14,8 +14,6 @@ const RESEND_MS = 5_000
 const WINDOW_ENTRIES = 1_024
 /** Under load, entries are gathered for this long: a frame costs the same with one entry as with ten. */
 const GATHER_MS = 5
-/** Size limit for the entries of one frame. */
-const FRAME_ENTRIES_BYTES_MAX = 1_048_576
 
 export class Forwarding {
   readonly #pool: Pool
@@ -86,22 +84,16 @@ export class Forwarding {
   #flush(): void {
     const leader = this.#leader
     if (leader === undefined) return
-    while (this.#waiting.size > 0 && this.#sent.size < WINDOW_ENTRIES) {
-      const batch: Entry[] = []
-      let bytes = 0
-      for (const id of this.#waiting) {
-        const entry = this.#pool.get(id)
-        if (this.#sent.size + batch.length >= WINDOW_ENTRIES) break
-        if (entry && bytes + entry.bytes.length > FRAME_ENTRIES_BYTES_MAX) break
-        this.#waiting.delete(id)
-        if (!entry) continue
-        batch.push(entry)
-        bytes += entry.bytes.length
-      }
-      if (batch.length === 0) continue
-      const now = this.#clock.elapsed()
-      this.#network.send(leader, FRAME.forward, encodeEntryBundle(batch.map((entry) => entry.bytes)))
-      for (const { id } of batch) this.#sent.set(id, now)
+    const entries: Entry[] = []
+    const now = this.#clock.elapsed()
+    for (const id of this.#waiting) {
+      if (this.#sent.size >= WINDOW_ENTRIES) break
+      this.#waiting.delete(id)
+      const entry = this.#pool.get(id)
+      if (!entry) continue
+      entries.push(entry)
+      this.#sent.set(id, now)
     }
+    for (const frame of entryFrames(entries)) this.#network.send(leader, FRAME.forward, frame)
   }
 }

@@ -15,6 +15,7 @@ import { decodeExactEvents } from '../../../src/ledger/entry-events.ts'
 import { EPOCH_REQUEST_TYPE } from '../../../src/ledger/epoch.ts'
 import { type Claim, defaultContentType, readEvent, withoutUnset } from '../../../src/ledger/event.ts'
 import { checkFilledByClient, checkUnstamped, fillIn } from '../../../src/ledger/filled-in.ts'
+import { eventLeavesOf } from '../../../src/ledger/group.ts'
 import { PAYLOAD_TYPES } from '../../../src/ledger/payload-types.ts'
 import { JSON_DEPTH_MAX } from '../../../src/limits.ts'
 import { gatewayName } from '../../api/own-event.ts'
@@ -30,7 +31,7 @@ export interface StampedEvent {
   /** Its JSON text, with the numbers as they were spelled. */
   readonly text: string
   readonly claim: Claim
-  /** Equal for events that may share an entry. */
+  /** Equal for events that may share a batch entry, which ledgers before protocol version 3 need. */
   readonly audience: string
 }
 
@@ -110,10 +111,12 @@ export function draftEvent(sent: JsonObject): JsonObject {
 export function eventsOfGateway(
   node: string,
   members: Pick<MemberHistory, 'some'>,
-  { envelope }: Entry,
+  entry: Entry,
 ): JsonObject[] {
-  const { keyid } = envelope.signatures[0]!
+  const { keyid } = entry.envelope.signatures[0]!
   if (!members.some(({ submitterByKeyId }) => submitterByKeyId.get(keyid)?.name === gatewayName(node)))
     return []
-  return decodeExactEvents(envelope.payload)
+  return (entry.leaves ? eventLeavesOf(entry) : [entry]).flatMap(({ envelope }) =>
+    decodeExactEvents(envelope.payload),
+  )
 }

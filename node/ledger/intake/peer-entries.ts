@@ -7,7 +7,8 @@ import { Reader } from '../../../src/codec/reader.ts'
 import { Writer } from '../../../src/codec/writer.ts'
 import { FormatError } from '../../../src/errors.ts'
 import { learnerPromotedBy } from '../../../src/ledger/chain.ts'
-import { decodeEntry, type Entry } from '../../../src/ledger/entry.ts'
+import type { Entry } from '../../../src/ledger/entry.ts'
+import { decodeEntryOrGroup, splitAtSignatures } from '../../../src/ledger/group.ts'
 import { HASH_BYTES } from '../../../src/limits.ts'
 import { leafHash } from '../../../src/merkle/hash.ts'
 import { FRAME, type Network } from '../../net/network.ts'
@@ -24,8 +25,8 @@ import type { EntryVerdict } from './verdict.ts'
 const ENTRIES_PER_TURN = 8
 /** While so much of a peer waits for admission, its further frames are dropped. It sends their entries again. */
 const WAITING_BYTES_MAX = 16 * 1024 * 1024
-/** What a leaf counts at least. An entry is larger. */
-const LEAF_BYTES_MIN = 2_048
+/** What an entry or a group counts at least. Its signature alone is larger. */
+const ENTRY_BYTES_MIN = 2_048
 
 export interface PeerEntriesPorts {
   readonly clock: Pick<Clock, 'soon'>
@@ -91,14 +92,16 @@ export class PeerEntries {
     }
     this.#peers.set(from, peer)
     if (peer.waitingBytes > WAITING_BYTES_MAX) return []
-    const bytes = leaves.reduce((sum, { length }) => sum + Math.max(length, LEAF_BYTES_MIN), 0)
+    const runs = splitAtSignatures(leaves)
+    const bytesOf = (run: readonly Uint8Array[]): number => run.reduce((sum, { length }) => sum + length, 0)
+    const bytes = runs.reduce((sum, run) => sum + Math.max(bytesOf(run), ENTRY_BYTES_MIN), 0)
     const lagging: Uint8Array[] = []
     let fault: string | undefined
-    const admit = async (leaf: Uint8Array) => {
+    const admit = async (run: readonly Uint8Array[]) => {
       await peer.pacer.turn()
       if (fault !== undefined) return
       try {
-        const entry = decodeEntry(leaf)
+        const entry = decodeEntryOrGroup(run)
         const verdict = await this.#admitOne(from, entry)
         if (verdict?.outcome !== 'refused') return
         const { code } = verdict.error
@@ -111,7 +114,7 @@ export class PeerEntries {
       }
     }
     peer.waitingBytes += bytes
-    await Promise.all(leaves.map(admit))
+    await Promise.all(runs.map(admit))
     peer.waitingBytes -= bytes
     if (fault !== undefined) this.#ports.network.misbehaved(from, fault)
     return lagging

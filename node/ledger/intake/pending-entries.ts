@@ -3,19 +3,21 @@
  * crash does not lose it. It is removed when it is in a block, or when it can never be ordered.
  */
 import { errorCode } from '../../../src/errors.ts'
-import { decodeEntry, type Entry } from '../../../src/ledger/entry.ts'
+import type { Entry } from '../../../src/ledger/entry.ts'
+import { decodeEntryOrGroup, eventLeavesOf, splitLeaves } from '../../../src/ledger/group.ts'
 import type { Logger } from '../../platform/logger.ts'
 import type { LedgerStore } from '../../store/ledger-store.ts'
 import type { Admission } from './admission.ts'
 import type { Pool } from './pool.ts'
-import { compareEvents, isRejection, judgeEntry, type Rejection } from './verdict.ts'
+import { type EarlierLeaf, judgeRepeated, recordedLeaves } from './repeated-events.ts'
+import { isRejection, judgeEntry, type Rejection } from './verdict.ts'
 
 export interface PendingEntriesPorts {
   readonly pool: Pool
   readonly store: LedgerStore
   readonly logger: Logger
-  /** An entry that was admitted here will never be ordered. */
-  readonly onRejected: (id: string, rejection: Rejection) => void
+  /** An entry that was admitted here will never be ordered, nor will the event leaves of a group. */
+  readonly onRejected: (id: string, rejection: Rejection, eventIds: readonly string[]) => void
   /**
    * An entry that was acknowledged as pending will never be ordered, because other entries have some of its events, or
    * because the key that signed it was replaced. Resolves when its events are on the disk in another place.
@@ -55,10 +57,8 @@ export class PendingEntries {
   async recorded(entries: readonly Entry[]): Promise<void> {
     const { store, pool } = this.#ports
     const kept: Uint8Array[] = []
-    for (const entry of entries) {
-      if (pool.remove(entry.id)) kept.push(entry.hash)
-      this.#dropRivals(entry)
-    }
+    for (const entry of entries) if (pool.remove(entry.id)) kept.push(entry.hash)
+    this.#dropRivals(entries)
     if (kept.length > 0) await store.pending.remove(kept)
   }
 
@@ -66,7 +66,15 @@ export class PendingEntries {
   drop(entry: Entry, rejection: Rejection): void {
     const wasKept = this.#ports.pool.remove(entry.id)
     if (wasKept) void this.#release(entry, rejection)
-    this.#ports.onRejected(entry.id, rejection)
+    this.#report(entry, rejection)
+  }
+
+  #report(entry: Entry, rejection: Rejection): void {
+    this.#ports.onRejected(
+      entry.id,
+      rejection,
+      eventLeavesOf(entry).map(({ id }) => id),
+    )
   }
 
   /** Takes a rejected entry off the disk. If that fails, the next start finds the entry and judges it again. */
@@ -103,16 +111,17 @@ export class PendingEntries {
       const { leaf, event } = await store.leaves.recorded(entry)
       if (leaf !== undefined) pool.remove(entry.id)
       else if (event !== undefined) {
-        this.drop(entry, compareEvents(entry, await store.chain.entry(event)))
+        const earlier = await recordedLeaves(entry, store.leaves, (index) => store.chain.entry(index))
+        this.drop(entry, judgeRepeated(entry, earlier))
       }
     }
   }
 
   /** Puts entries back into the pool that were acknowledged as pending before a restart. */
   async reload(admission: Pick<Admission, 'admit'>): Promise<void> {
-    const { store, pool, logger, onRejected } = this.#ports
+    const { store, pool, logger } = this.#ports
     for (const bytes of await store.pending.all()) {
-      const entry = decodeEntry(bytes)
+      const entry = decodeEntryOrGroup(splitLeaves(bytes))
       const warn = (code: string) =>
         logger.warn({ id: entry.id, code }, 'an entry acknowledged as pending is not admitted again')
       try {
@@ -121,7 +130,7 @@ export class PendingEntries {
         if ('error' in verdict) warn(verdict.error.code)
         if (isRejection(verdict)) {
           await this.#release(entry, verdict)
-          onRejected(entry.id, verdict)
+          this.#report(entry, verdict)
         } else if (!pool.markKept(entry.id)) await store.pending.remove([entry.hash])
       } catch (error) {
         // It stays on disk for the next start.
@@ -131,10 +140,24 @@ export class PendingEntries {
   }
 
   /** Drops entries that share a CloudEvent with a recorded one, since an event is recorded once. */
-  #dropRivals(recorded: Entry): void {
-    for (const name of recorded.names) {
-      const rival = this.#ports.pool.withEvent(name)
-      if (rival) this.drop(rival, compareEvents(rival, recorded))
+  #dropRivals(recorded: readonly Entry[]): void {
+    const rivals = new Set<Entry>()
+    const shared = new Map<string, EarlierLeaf>()
+    for (const leaf of recorded) {
+      for (const name of leaf.names) {
+        const rival = this.#ports.pool.withEvent(name)
+        if (!rival || shared.has(name)) continue
+        rivals.add(rival)
+        shared.set(name, { leaf })
+      }
     }
+    for (const rival of rivals)
+      this.drop(
+        rival,
+        judgeRepeated(
+          rival,
+          rival.names.map((name) => shared.get(name)),
+        ),
+      )
   }
 }

@@ -1,11 +1,13 @@
 /**
  * Admitted entries that are in no applied block yet. Their signatures have been verified, so each entry counts against
- * the submitter that really signed it.
+ * the submitter that really signed it. A signed group counts as one entry.
  *
  * The room is shared. In addition each submitter has a reserved share, and so has each token and peer that sends
  * entries: one of them cannot lock out the others.
  */
+import { bytesInBlock } from '../../../src/ledger/chain.ts'
 import type { Entry } from '../../../src/ledger/entry.ts'
+import { eventLeavesOf, leavesOf } from '../../../src/ledger/group.ts'
 
 /** Enough for seconds of full load. Clients that submit more are told to retry later. */
 const SUBMITTED_ENTRIES_MAX = 4_096
@@ -32,7 +34,10 @@ export class Pool {
   readonly #bySender = new Map<string, { entries: number; bytes: number }>()
   readonly #senders = new Map<string, string>()
   #turn = 0
-  readonly #events = new Map<string, string>()
+  /** The leaf with each event, by the event's name. */
+  readonly #events = new Map<string, Entry>()
+  /** The group of each event leaf, by the leaf's id. */
+  readonly #groups = new Map<string, { readonly group: Entry; readonly leaf: Entry }>()
   /** Ids of entries that are also on disk, because they were acknowledged as pending. */
   readonly #kept = new Set<string>()
   #bytes = 0
@@ -69,10 +74,26 @@ export class Pool {
     return this.#entries.get(id)
   }
 
-  /** The entry that has the event with this name (`Entry.names`). */
+  /** The leaf with this id, which may be one of a group. */
+  leaf(id: string): Entry | undefined {
+    const entry = this.#entries.get(id)
+    return entry ? leavesOf(entry).at(-1) : this.#groups.get(id)?.leaf
+  }
+
+  /** The entry or whole group that has the leaf with this id. */
+  withLeaf(id: string): Entry | undefined {
+    return this.#entries.get(id) ?? this.#groups.get(id)?.group
+  }
+
+  /** The leaf that has the event with this name (`Entry.names`). */
+  leafWithEvent(name: string): Entry | undefined {
+    return this.#events.get(name)
+  }
+
+  /** The entry or whole group that has the event with this name. */
   withEvent(name: string): Entry | undefined {
-    const found = this.#events.get(name)
-    return found === undefined ? undefined : this.#entries.get(found)
+    const leaf = this.#events.get(name)
+    return leaf && this.withLeaf(leaf.id)
   }
 
   /** Adds an entry whose signature and permissions have been checked. False if it is here already. */
@@ -89,7 +110,8 @@ export class Pool {
       this.#senders.set(entry.id, sender)
       this.#countSent(sender, 1, entry.bytes.length)
     }
-    for (const name of entry.names) this.#events.set(name, entry.id)
+    for (const leaf of leavesOf(entry)) for (const name of leaf.names) this.#events.set(name, leaf)
+    for (const leaf of eventLeavesOf(entry)) this.#groups.set(leaf.id, { group: entry, leaf })
     return true
   }
 
@@ -110,6 +132,7 @@ export class Pool {
       this.#countSent(sender, -1, -entry.bytes.length)
     }
     for (const name of entry.names) this.#events.delete(name)
+    for (const leaf of eventLeavesOf(entry)) this.#groups.delete(leaf.id)
     return this.#kept.delete(id)
   }
 
@@ -138,12 +161,12 @@ export class Pool {
   }
 
   /**
-   * The oldest entries, up to a count and a sum of bytes, without those for which `skip` is true. Submitters take
+   * The oldest entries, up to a number of leaves and a sum of bytes, without those for which `skip` is true. Submitters take
    * turns, so that one with many entries does not delay the others.
    */
-  oldest(entriesMax: number, bytesMax: number, skip: (entry: Entry) => boolean): Entry[] {
+  oldest(leavesMax: number, bytesMax: number, skip: (entry: Entry) => boolean): Entry[] {
     const chosen: Entry[] = []
-    let bytes = 0
+    let [leaves, bytes] = [0, 0]
     const all = [...this.#bySubmitter.values()]
     const first = all.length === 0 ? 0 : this.#turn++ % all.length
     let waiting = [...all.slice(first), ...all.slice(0, first)].map(({ entries }) => entries.values())
@@ -152,8 +175,9 @@ export class Pool {
       for (const entries of waiting) {
         const entry = nextOf(entries, skip)
         if (!entry) continue
-        bytes += entry.bytes.length + 2
-        if (chosen.length === entriesMax || bytes > bytesMax) return chosen
+        leaves += leavesOf(entry).length
+        bytes += bytesInBlock(entry)
+        if (leaves > leavesMax || bytes > bytesMax) return chosen
         chosen.push(entry)
         more.push(entries)
       }

@@ -16,13 +16,19 @@ import { checkMajority, type Membership } from '../../../src/ledger/membership.t
 import { PAYLOAD_TYPES } from '../../../src/ledger/payload-types.ts'
 import type { EventPlace } from '../../api/results.ts'
 
+/** Entry `id` has the same CloudEvents with the same content. The submitter gets that entry as the answer. */
+export interface Duplicate {
+  readonly outcome: 'duplicate'
+  readonly id: string
+  /** The place of a single event among several. */
+  readonly event?: EventPlace
+  /** If a group is submitted or repeated: the verdict on each event. `id` is then that of the last. */
+  readonly events?: readonly Duplicate[]
+}
+
 /** The entry will never be ordered. */
 export type Rejection =
-  /**
-   * Entry `id` has the same CloudEvents with the same content. The submitter gets that entry as the answer. `event` is the
-   * place of a single event among several.
-   */
-  | { readonly outcome: 'duplicate'; readonly id: string; readonly event?: EventPlace }
+  | Duplicate
   /** Entry `id` has some of the same CloudEvents, with other content or without the rest of them. */
   | { readonly outcome: 'conflict'; readonly id: string; readonly error: RefusedError }
   | { readonly outcome: 'refused'; readonly error: RefusedError }

@@ -6,9 +6,9 @@
  * The limits hold for each submitter. Under load all of them wait, but the leader may pass over none.
  */
 import type { Entry } from '../../../src/ledger/entry.ts'
-import { encodeEntryBundle } from '../../../src/merkle/tiles.ts'
 import { FRAME, type Network } from '../../net/network.ts'
 import type { Clock } from '../../platform/clock.ts'
+import { entryFrames } from '../intake/entry-frames.ts'
 import { type Pool, submitterOf } from '../intake/pool.ts'
 import type { AppliedBatch } from './block-pipeline.ts'
 
@@ -103,8 +103,8 @@ export class Patience {
   /** Shows the other validators entries that the leader lets wait. */
   #show(entries: readonly Entry[]): void {
     const { network, others } = this.#ports
-    const bytes = encodeEntryBundle(entries.map((entry) => entry.bytes))
-    for (const peer of others()) network.send(peer, FRAME.late, bytes)
+    for (const frame of entryFrames(entries))
+      for (const peer of others()) network.send(peer, FRAME.late, frame)
   }
 
   /**

@@ -12,6 +12,7 @@ import { sealBlock } from '../../../src/ledger/block.ts'
 import { type ChainState, nextPlace } from '../../../src/ledger/chain.ts'
 import { type Entry, uniqueHashes } from '../../../src/ledger/entry.ts'
 import { utcDay } from '../../../src/ledger/epoch.ts'
+import { leavesOf } from '../../../src/ledger/group.ts'
 import { EPOCH_RULES, RULES } from '../../../src/ledger/rules.ts'
 import { ENTRY_BYTES_MAX } from '../../../src/limits.ts'
 import type { Clock } from '../../platform/clock.ts'
@@ -124,13 +125,14 @@ export class Proposer {
     const state = unapplied.stateAfter(tail.hash)
     invariant(state, 'The tail of the log is unknown to the ledger.', { height: tail.height })
     const place = nextPlace(state, term, name, time)
-    const seal = () => sealBlock(place, entries, [{ keyid, signer }])
+    const leaves = entries.flatMap(leavesOf)
+    const seal = () => sealBlock(place, leaves, [{ keyid, signer }])
     // If there is another node that can lead, nobody waits for this one's signer.
     const block = await signing.sign('blocks', seal, () => isCurrent() && !driver.transfer().ok)
     if (!isCurrent()) return true
     if (!block) return false
     invariant(store.tip.height <= tail.height, 'The chain has outgrown the log.')
-    const raftBlock = unapplied.add(block, entries)
+    const raftBlock = unapplied.add(block, leaves)
     this.#last = { at: clock.elapsed(), waitMs: Math.min(WAIT_MS_MAX, WAIT_MS_PER_ENTRY * entries.length) }
     return driver.propose(raftBlock).ok
   }
@@ -175,6 +177,8 @@ export class Proposer {
     let changes = 0
     return chosen.filter((entry) => {
       if (isTaken(entry)) return false
+      // No two entries of the pool share an event, so no other one has a leaf of this group.
+      if (entry.leaves) return true
       for (const hash of uniqueHashes(entry).slice(1)) taken.add(toHex(hash))
       if (!entry.change) return true
       return changes === 0 && this.#mayChange(entry, state) && ++changes === 1

@@ -165,7 +165,7 @@ export class Unapplied {
         bytes = 0
         await nextTurn(this.#clock)
       }
-      const pooled = this.#pool.get(toHex(block.leafHashes[i]!))
+      const pooled = this.#pool.leaf(toHex(block.leafHashes[i]!))
       entries.push(pooled ?? entryAt(block, i))
       if (!pooled) bytes += block.leaves[i]!.length
     }

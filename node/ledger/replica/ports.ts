@@ -44,7 +44,7 @@ export interface ReplicaPorts {
   /** The first `size` leaves are final for clients: see published.ts. */
   readonly onFinal: (size: number) => void
   /** An entry that was admitted here will never be ordered. */
-  readonly onRejected: (id: string, rejection: Rejection) => void
+  readonly onRejected: (id: string, rejection: Rejection, eventIds: readonly string[]) => void
   /** An entry that was acknowledged as pending will not be ordered: see PendingEntriesPorts. */
   readonly onBroken: (entry: Entry) => Promise<void>
   /** A change of membership was applied or certified. `membership` is in force above the newest certificate. */

@@ -1,5 +1,6 @@
 /** Finds leaves: by hash, by the CloudEvent that they carry, by source, type or subject, by change of membership. */
-import { fromU64, u64 } from '../../../src/bytes.ts'
+import { fromU64, u64, utf8 } from '../../../src/bytes.ts'
+import { sha256 } from '../../../src/crypto/hash.ts'
 import { decodeEntry, type Entry } from '../../../src/ledger/entry.ts'
 import { IN_TOTO_SOURCE } from '../../../src/ledger/event.ts'
 import { PAYLOAD_TYPES } from '../../../src/ledger/payload-types.ts'
@@ -44,6 +45,12 @@ export class LeafIndex {
     const { index, isSame } = (await this.#parts.index.first(entry.hash, entry.names)) ?? {}
     if (index === undefined || index >= this.#chain.tip.size) return { leaf: undefined, event: undefined }
     return isSame ? { leaf: index, event: undefined } : { leaf: undefined, event: index }
+  }
+
+  /** The index of the applied leaf with each of these events (`Entry.names`). */
+  async withEvents(names: readonly string[]): Promise<(number | undefined)[]> {
+    const found = await this.#parts.index.events(names.map((name) => sha256(utf8(name))))
+    return found.map((index) => (index !== undefined && index < this.#chain.tip.size ? index : undefined))
   }
 
   /**

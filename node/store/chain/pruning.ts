@@ -28,7 +28,8 @@ export interface Pruned {
 
 export interface PruneTask {
   readonly height: number
-  /** Whether the content of an entry goes. It is not asked about the ledger's own records, which always stay. */
+  /** Whether the content of an entry goes. It is not asked about the ledger's own records, which always stay, nor about a
+   * signature leaf, which goes with the last event of its group. */
   readonly isDue: (entry: Entry) => boolean
   readonly why: Pick<Hole, 'prunedAt' | 'decision'>
   /** Lets other work go on. */
@@ -60,11 +61,16 @@ export class Pruning {
     const before: Entry[] = []
     const after: Entry[] = []
     const holes = new Map(block.holes)
+    let entries = 0
     for (let place = 0; place < block.seal.count; place++) {
       if (place > 0 && place % READ_AT_ONCE === 0) await pause()
       const entry = entryAt(block, place)
       before.push(entry)
-      if (!entry.hole && SUBMITTED.includes(entry.envelope.payloadType) && isDue(entry)) {
+      const isPruned = entry.group
+        ? after.slice(-entry.group.size).every(({ hole }) => hole)
+        : SUBMITTED.includes(entry.envelope.payloadType) && isDue(entry)
+      if (isPruned) {
+        if (!entry.group) entries++
         holes.set(place, {
           ...why,
           hash: entry.hash,
@@ -74,7 +80,6 @@ export class Pruning {
       const hole = holes.get(place)
       after.push(hole ? prunedEntry(hole) : entry)
     }
-    const entries = holes.size - (block.holes?.size ?? 0)
     if (entries === 0) return { entries, bytes: 0 }
     const leaves = block.leaves.map((leaf, place) => (holes.has(place) ? leaf.subarray(0, 0) : leaf))
     const value = encodeLeaves({ leaves, holes })
