@@ -29,8 +29,8 @@ import {
 } from '../../src/json.ts'
 import {
   createGenesis,
-  DEFAULT_LIMITS,
   FOUNDING_LIMITS,
+  foundingLimits,
   type Genesis,
   readGenesis,
   verifyGenesis,
@@ -311,7 +311,7 @@ export function readProposal(bytes: Uint8Array): Proposal {
     )
   checkRules(genesis.membership.rules, RULES)
   const proposed = canonicalJson({ ...limits })
-  if (![DEFAULT_LIMITS, FOUNDING_LIMITS].some((usual) => equalBytes(proposed, canonicalJson({ ...usual }))))
+  if (!equalBytes(proposed, canonicalJson({ ...foundingLimits(genesis.membership.rules) })))
     throw new FormatError(
       'bad-genesis',
       'It has unusual limits for blocks, which no version of "qat ledger ceremony" proposes.',

@@ -295,9 +295,10 @@ export function ledgerMethods(service: LedgerService): readonly Method[] {
       handle(_, { visitor, scope }) {
         const { account, openReads } = visitor()
         const { name, role } = account ?? {}
+        const { ledger, rules } = service.view().status
         return {
-          ledger: service.view().status.ledger,
-          rules: service.view().membership.rules,
+          ledger,
+          rules,
           openReads,
           rights: ALL_RIGHTS.filter((right) => isAllowed({ account, openReads }, right)),
           ...(name !== undefined && { name }),

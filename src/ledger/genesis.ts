@@ -65,13 +65,15 @@ export const DEFAULT_LIMITS: GenesisParameters['limits'] = {
 }
 
 /**
- * The limits of a new ledger, which starts under the newest protocol version. Released clients reject a genesis with any
- * further member, so `blockBytes` carries the version, as its excess over 2 MiB.
+ * The limits of a ledger that starts under this protocol version. Released clients reject a genesis with any further member, so
+ * `blockBytes` carries the version, as its excess over 2 MiB.
  */
-export const FOUNDING_LIMITS: GenesisParameters['limits'] = {
-  ...DEFAULT_LIMITS,
-  blockBytes: DEFAULT_LIMITS.blockBytes + RULES,
+export function foundingLimits(rules: number): GenesisParameters['limits'] {
+  return rules === 1 ? DEFAULT_LIMITS : { ...DEFAULT_LIMITS, blockBytes: DEFAULT_LIMITS.blockBytes + rules }
 }
+
+/** The limits of a new ledger, which starts under the newest protocol version. */
+export const FOUNDING_LIMITS: GenesisParameters['limits'] = foundingLimits(RULES)
 
 const FOUNDING_RULES_MAX = 255
 

@@ -95,15 +95,15 @@ export function decodeEntryOrGroup(leaves: readonly Uint8Array[]): Entry {
   return wholeGroup(leaves.map((leaf) => decodeEntry(leaf)))
 }
 
-/** The leaves in `Entry.bytes`. */
-export function splitLeaves(bytes: Uint8Array): Uint8Array[] {
+/** Decodes `Entry.bytes` of an entry or a whole group, as a node keeps them while they are pending. */
+export function decodePending(bytes: Uint8Array): Entry {
   const leaves: Uint8Array[] = []
   let start = 0
   for (let end = bytes.indexOf(NEWLINE); end >= 0; end = bytes.indexOf(NEWLINE, start)) {
     leaves.push(bytes.subarray(start, end))
     start = end + 1
   }
-  return [...leaves, bytes.subarray(start)]
+  return decodeEntryOrGroup([...leaves, bytes.subarray(start)])
 }
 
 /**

@@ -20,7 +20,7 @@ const DAY_MS = 86_400_000
 /** The subject of events that the token "shop" may not read. */
 const SECRET = 'secret-of-the-bank'
 
-describe('mixed batches', function () {
+describe('mixed batches under protocol version 2', function () {
   this.timeout(120_000)
   const { path } = scratch()
   const systemNow = Date.now
@@ -61,15 +61,19 @@ describe('mixed batches', function () {
   }
 
   before(async () => {
-    cluster = await startSingleNode(async (dir) => {
-      await writeFile(join(dir, 'secret'), PLAIN_SECRET)
-      const hook = { connector: 'cloudevents', secrets: [{ file: 'secret' }], source: '//hook/*' }
-      const hooks = [
-        { ...structuredClone(hook), name: 'mixing', mixedBatches: true },
-        { ...structuredClone(hook), name: 'plain' },
-      ]
-      await changeSettings(dir, { webhooks: { hooks } })
-    })
+    cluster = await startSingleNode(
+      async (dir) => {
+        await writeFile(join(dir, 'secret'), PLAIN_SECRET)
+        const hook = { connector: 'cloudevents', secrets: [{ file: 'secret' }], source: '//hook/*' }
+        const hooks = [
+          { ...structuredClone(hook), name: 'mixing', mixedBatches: true },
+          { ...structuredClone(hook), name: 'plain' },
+        ]
+        await changeSettings(dir, { webhooks: { hooks } })
+      },
+      true,
+      2,
+    )
     // Without open reads.
     await cluster.stop('alpha')
     node = await startNode(cluster.folder('alpha'), { logLevel: 'silent' })

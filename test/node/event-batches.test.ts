@@ -37,6 +37,7 @@ function gateway(sent: Record<string, number> = {}, ports = {}) {
   }
   const batches = new EventBatches({
     gateway: signer,
+    hasGroups: () => false,
     clock: {
       elapsed: () => 0,
       after(_ms, end) {

@@ -43,6 +43,7 @@ describe('submissions', () => {
     }
     const ports = {
       gateway: blankSigner(submitterSigner),
+      hasGroups: () => false,
       replacesGateway: async () => isReplacing,
       gatewayNote: () => 'Let an admin admit it.',
       pool,

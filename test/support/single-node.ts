@@ -1,4 +1,6 @@
 /** A ledger of one node inside the test process, with the token of an admin. */
+import { foundingLimits } from '../../src/ledger/genesis.ts'
+import { RULES } from '../../src/ledger/rules.ts'
 import { startCluster, type TestCluster } from './cluster.ts'
 import { freePorts } from './free-ports.ts'
 
@@ -6,6 +8,7 @@ import { freePorts } from './free-ports.ts'
 export async function startSingleNode(
   prepare?: (dir: string) => Promise<unknown>,
   openReads = true,
+  rules = RULES,
 ): Promise<TestCluster> {
   const [peerPort, rpcPort] = (await freePorts(2)) as [number, number]
   const host = '127.0.0.1'
@@ -14,6 +17,7 @@ export async function startSingleNode(
     token: { name: 'tester', role: 'admin', sources: ['*'], types: ['*'] },
     start: false,
     openReads,
+    limits: foundingLimits(rules),
   })
   try {
     await prepare?.(cluster.folder('alpha'))

@@ -7,6 +7,7 @@ import { toHex, utf8 } from '../../../src/bytes.ts'
 import { sha256 } from '../../../src/crypto/hash.ts'
 import type { Entry } from '../../../src/ledger/entry.ts'
 import { decodeEvents } from '../../../src/ledger/entry-events.ts'
+import { leavesOf } from '../../../src/ledger/group.ts'
 import { PAYLOAD_TYPES } from '../../../src/ledger/payload-types.ts'
 import type { AppliedBlock, StepListener } from '../../kernel/steps.ts'
 import { BoundedMap } from '../../platform/bounded-map.ts'
@@ -59,8 +60,14 @@ export class Tracer implements StepListener {
   }
 
   admitted(entry: Entry, sinceMs: number): void {
-    const [first] = tracedIn(entry)
-    if (first) this.#admitted.set(entry.id, { ...this.#since(sinceMs), traceId: first.traceId })
+    for (const leaf of leavesOf(entry)) {
+      const [first] = tracedIn(leaf)
+      if (!first) continue
+      const admitted = { ...this.#since(sinceMs), traceId: first.traceId }
+      this.#admitted.set(leaf.id, admitted)
+      // The latency of a group is measured under the id of its signature leaf.
+      this.#admitted.set(entry.id, admitted)
+    }
   }
 
   written(heights: readonly number[], sinceMs: number): void {

@@ -244,7 +244,7 @@ export class EventBatches {
       for (const [i, event] of events.entries()) {
         event.sit({
           id: entry.id,
-          leafId: entry.leaves?.[i]!.id,
+          leafId: entry.leaves?.[i]?.id,
           position: i + 1,
           of: events.length,
           admission,

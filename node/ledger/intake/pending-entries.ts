@@ -4,7 +4,7 @@
  */
 import { errorCode } from '../../../src/errors.ts'
 import type { Entry } from '../../../src/ledger/entry.ts'
-import { decodeEntryOrGroup, eventLeavesOf, splitLeaves } from '../../../src/ledger/group.ts'
+import { decodePending, eventLeavesOf } from '../../../src/ledger/group.ts'
 import type { Logger } from '../../platform/logger.ts'
 import type { LedgerStore } from '../../store/ledger-store.ts'
 import type { Admission } from './admission.ts'
@@ -121,7 +121,7 @@ export class PendingEntries {
   async reload(admission: Pick<Admission, 'admit'>): Promise<void> {
     const { store, pool, logger } = this.#ports
     for (const bytes of await store.pending.all()) {
-      const entry = decodeEntryOrGroup(splitLeaves(bytes))
+      const entry = decodePending(bytes)
       const warn = (code: string) =>
         logger.warn({ id: entry.id, code }, 'an entry acknowledged as pending is not admitted again')
       try {

@@ -9,9 +9,10 @@ import { ML_DSA } from '../../../src/crypto/suite.ts'
 import { parseExactJson, SpelledNumber } from '../../../src/exact-json.ts'
 import { isObject, type Json, type JsonObject } from '../../../src/json.ts'
 import { decodeChange } from '../../../src/ledger/change.ts'
-import type { Envelope } from '../../../src/ledger/dsse.ts'
+import { type Envelope, type EnvelopeSignature, groupPlaceOf } from '../../../src/ledger/dsse.ts'
 import { splitEvents } from '../../../src/ledger/entry-events.ts'
 import { readClaims } from '../../../src/ledger/event.ts'
+import { groupRange } from '../../../src/ledger/group.ts'
 import type { Member } from '../../../src/ledger/member.ts'
 import { PAYLOAD_TYPES } from '../../../src/ledger/payload-types.ts'
 import type { Seal } from '../../../src/ledger/seal.ts'
@@ -33,6 +34,8 @@ export interface Document {
 }
 
 export type Documents = Readonly<Record<Collection, readonly Document[]>>
+
+const WITHOUT_DOCUMENT: readonly string[] = [PAYLOAD_TYPES.genesis, PAYLOAD_TYPES.epoch, PAYLOAD_TYPES.group]
 
 /** The attributes of a CloudEvent that have a field of their own. */
 const OWN_FIELDS: readonly string[] = ['id', 'source', 'type', 'subject', 'time', 'data', 'specversion']
@@ -57,15 +60,23 @@ export function documentsOf(leaves: readonly Leaf[], submitters: Submitters): Do
   for (const [i, { bytes, envelope }] of leaves.slice(0, -1).entries()) {
     const member = memberIn(envelope)
     const place = { index: seal.firstIndex + i, height: seal.height }
-    if (envelope.payloadType === PAYLOAD_TYPES.genesis || envelope.payloadType === PAYLOAD_TYPES.epoch)
-      continue
+    if (WITHOUT_DOCUMENT.includes(envelope.payloadType)) continue
     if (envelope.payloadType === PAYLOAD_TYPES.member || envelope.payloadType === PAYLOAD_TYPES.change) {
       found.members.push(memberDocument(place, envelope, member, seal))
       if (member) submitters.add(member)
-    } else found.audit_logs.push(...eventDocuments(place, bytes, envelope, seal, submitters))
+    } else
+      found.audit_logs.push(
+        ...eventDocuments(place, { bytes, envelope }, signatureOf(leaves, i), seal, submitters),
+      )
   }
   found.blocks.push(blockDocument(seal, leaves.at(-1)!.bytes))
   return found
+}
+
+/** The signature of the leaf at a place of a block, or that of its group. */
+function signatureOf(leaves: readonly Leaf[], at: number): EnvelopeSignature {
+  const group = groupPlaceOf(leaves[at]!.envelope)
+  return leaves[group ? groupRange(at, group).signature : at]!.envelope.signatures[0]!
 }
 
 interface Place {
@@ -75,19 +86,18 @@ interface Place {
 
 function eventDocuments(
   { index, height }: Place,
-  leaf: Uint8Array,
-  { payloadType, payload, signatures }: Envelope,
+  { bytes, envelope: { payloadType, payload } }: Leaf,
+  { keyid, sig }: EnvelopeSignature,
   seal: Seal,
   submitters: Submitters,
 ): Document[] {
-  const [signature] = signatures
   const recorded = {
     recorded: new Date(seal.time),
     height,
     index,
-    entryId: toHex(leafHash(leaf)),
-    submitter: submitters.nameOf(signature!.keyid) ?? signature!.keyid,
-    signature: { algorithm: algorithmOf(signature!.sig), keyId: signature!.keyid },
+    entryId: toHex(leafHash(bytes)),
+    submitter: submitters.nameOf(keyid) ?? keyid,
+    signature: { algorithm: algorithmOf(sig), keyId: keyid },
     proof: 'final',
   }
   const content = parseExactJson(payload, ENTRY_BYTES_MAX)

@@ -2,7 +2,8 @@
 import type { Certified, HardState } from '../../../consensus/types.ts'
 import { equalBytes, fromU64, fromUtf8, toHex, utf8 } from '../../../src/bytes.ts'
 import { errorMessage } from '../../../src/errors.ts'
-import { decodeEntry, type Entry } from '../../../src/ledger/entry.ts'
+import type { Entry } from '../../../src/ledger/entry.ts'
+import { decodePending } from '../../../src/ledger/group.ts'
 import { cosignerName, policyOf } from '../../../src/ledger/membership.ts'
 import { type Certificate, verifyCertificate } from '../../../src/notes/certificate.ts'
 import type { Parts } from '../chain/parts.ts'
@@ -204,7 +205,7 @@ export function isOwnEvent(bytes: Uint8Array, key: Uint8Array): boolean {
 
 /** Undefined unless the bytes are the entry that their key names. */
 export function pendingEntry(bytes: Uint8Array | undefined, key: Uint8Array): Entry | undefined {
-  const entry = ifReadable(bytes, decodeEntry)
+  const entry = ifReadable(bytes, decodePending)
   return entry && equalBytes(entry.hash, key.slice(1)) ? entry : undefined
 }
 

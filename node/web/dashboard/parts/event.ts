@@ -48,6 +48,7 @@ const RECORDS: Readonly<Record<string, string>> = {
   [PAYLOAD_TYPES.member]: 'founding member',
   [PAYLOAD_TYPES.change]: 'change of the members',
   [PAYLOAD_TYPES.epoch]: 'record of an epoch',
+  [PAYLOAD_TYPES.group]: 'signature of a group',
   [PAYLOAD_TYPES.seal]: 'seal of a block',
 }
 
