@@ -258,7 +258,7 @@ export interface Methods {
       readonly types?: Readonly<string[]>
       /** RFC 3339. Without it, the token never expires */
       readonly expires?: string
-      /** Its events may share entries with events of other sources and types */
+      /** Before protocol version 3, its events may share entries with events of other sources and types */
       readonly mixedBatches?: boolean
       /** Several nodes take the token: this node has issued it, or accepted it from another */
       readonly shared?: 'issued' | 'accepted'
@@ -269,7 +269,7 @@ export interface Methods {
       readonly types?: string[]
       /** RFC 3339. Without it, the token never expires */
       readonly expires?: string
-      /** Its events may share entries with events of other sources and types */
+      /** Before protocol version 3, its events may share entries with events of other sources and types */
       readonly mixedBatches?: boolean
       /** Several nodes take the token: this node has issued it, or accepted it from another */
       readonly shared?: 'issued' | 'accepted'
@@ -290,7 +290,7 @@ export interface Methods {
         readonly types?: string[]
         /** RFC 3339. Without it, the token never expires */
         readonly expires?: string
-        /** Its events may share entries with events of other sources and types */
+        /** Before protocol version 3, its events may share entries with events of other sources and types */
         readonly mixedBatches?: boolean
         /** Several nodes take the token: this node has issued it, or accepted it from another */
         readonly shared?: 'issued' | 'accepted'

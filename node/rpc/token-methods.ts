@@ -22,7 +22,10 @@ const shown = {
   types: Optional(Patterns),
   expires: Optional(Type.String({ description: 'RFC 3339. Without it, the token never expires' })),
   mixedBatches: Optional(
-    Type.Boolean({ description: 'Its events may share entries with events of other sources and types' }),
+    Type.Boolean({
+      description:
+        'Before protocol version 3, its events may share entries with events of other sources and types',
+    }),
   ),
   shared: Optional(
     Type.Enum(['issued', 'accepted'], {

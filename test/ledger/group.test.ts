@@ -7,9 +7,9 @@ import { nobleSuite } from '../../src/crypto/noble.ts'
 import { canonicalJson } from '../../src/json.ts'
 import { Batch, GROUP_CAPACITY } from '../../src/ledger/batches.ts'
 import { decodeBlock } from '../../src/ledger/block.ts'
-import { checkBlock, checkEntry, genesisState } from '../../src/ledger/chain.ts'
+import { type ChainState, checkBlock, checkEntry, genesisState } from '../../src/ledger/chain.ts'
 import { encodeEnvelope } from '../../src/ledger/dsse.ts'
-import { decodeEntry, signEntry, verifyAll } from '../../src/ledger/entry.ts'
+import { decodeEntry, type Entry, signEntry, verifyAll } from '../../src/ledger/entry.ts'
 import { decodePending, groupPath, signGroup, splitAtSignatures, wholeGroup } from '../../src/ledger/group.ts'
 import { encodeGroupStatement } from '../../src/ledger/group-statement.ts'
 import { encodeLeaves } from '../../src/ledger/hole.ts'
@@ -35,10 +35,10 @@ const groupOf = (events, signer = BLANK, ledger = LEDGER) =>
 const numbered = (length) => Array.from({ length }, (_, i) => ({ id: `e${i}` }))
 
 describe('a signed group', () => {
-  let first
-  let group
-  let other
-  let lone
+  let first: ChainState
+  let group: Entry
+  let other: Entry
+  let lone: Entry
   const under = (rules) => ({ ...first, membership: { ...first.membership, rules } })
   const check = (block, rules = 3) => checkBlock(under(rules), block, Number.POSITIVE_INFINITY, () => false)
   const checkLeaves = async (leaves, rules = 3) => check(await blockOn(first, leaves), rules)

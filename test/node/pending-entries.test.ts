@@ -24,6 +24,7 @@ describe('the pool after a write that seemed to have failed', () => {
     const leaves = [applied, recorded]
     const store = {
       leaves: {
+        withEvents: async (names) => names.map((name) => (name === recorded.names[0] ? 1 : undefined)),
         async recorded(entry: Entry) {
           if (entry.id === applied.id) return { leaf: 0, event: undefined }
           return { leaf: undefined, event: entry.id === rival.id ? 1 : undefined }

@@ -75,9 +75,8 @@ Roles:
 matches any text. The holder can still verify everything that it can read. For a
 gate, --sources limits only what it submits.
 
---mixed-batches saves signatures and disk space if events have many sources and
-types. An entry is read, proved and pruned as a whole: a reader with a narrower
-scope cannot get it, and its proof discloses all of its events.
+--mixed-batches has no effect from protocol version 3 on. On an older ledger it
+saves signatures, but an entry is read, proved and pruned with all its events.
 
 --share is for failover. It writes the token's name, rights and SHA-256 to a
 file, with which other nodes take it, too: see "qat auth token accept".
@@ -123,7 +122,7 @@ export function addTokenCommand(program: Command): void {
     .option('--sources <pattern...>', 'only these sources')
     .option('--types <pattern...>', 'only these types')
     .option('--expires <time>', 'expiry time, or a duration such as 12h or 90d (default: never)', expiryMs)
-    .option('--mixed-batches', 'let its events of different sources and types share entries')
+    .option('--mixed-batches', 'before protocol version 3: batch different sources and types')
     .option('--share <file>', 'write a file with which other nodes can accept the token')
     .action(async (name: string, _options, self: Command) => add(name, self.optsWithGlobals<AddOptions>()))
   subcommand('accept', 'accept tokens that another node has shared', ACCEPT_HELP)
