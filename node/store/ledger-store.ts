@@ -42,6 +42,7 @@ import { Promises } from './records/promises.ts'
 import type { TreeStore } from './records/tree-store.ts'
 import { Scrubbing } from './scrub/scrubbing.ts'
 
+export { decodePaced } from './base/paced-reads.ts'
 export { corruption, foreignStore, StoreError } from './base/store-error.ts'
 export type { AppliedChain } from './chain/applied-chain.ts'
 export type { Pruned } from './chain/pruning.ts'

@@ -13,6 +13,7 @@ import { createMeters } from '../../node/platform/metrics.ts'
 import { Throttle } from '../../node/platform/throttle.ts'
 import { toBinary } from '../../node/store/base/coding.ts'
 import { BlockFiles } from '../../node/store/blocks/block-files.ts'
+import { LedgerStore } from '../../node/store/ledger-store.ts'
 import { openStoreDirectory } from '../../node/store/open-store.ts'
 import { eventKey, factsKey, indexKey, leafKey } from '../../node/store/records/keys.ts'
 import { openLevel } from '../../node/store/records/level.ts'
@@ -211,7 +212,7 @@ describe('the scrubber', function () {
 
   it('takes only a block with the same entries pruned', async () => {
     const offer = async (height: number) =>
-      store.scrubbing.restore(height, await peer.chain.blockBytes(height), unpaced, Date.now())
+      store.scrubbing.restore(height, decodeBlock(await peer.chain.blockBytes(height), true), Date.now())
     await prune(store, 2, 'app-1')
     await rm(join(dir, 'blocks'), { recursive: true })
     assert.equal(await offer(2), false, 'pruned content must not come back')
@@ -235,11 +236,45 @@ describe('the scrubber', function () {
       const changed = new Map([...holes].map(([place, hole]) => [place, { ...hole, ...forged }]))
       const bytes = encodeLeaves({ leaves, holes: changed })
       assert.equal(
-        await store.scrubbing.restore(2, bytes, unpaced, Date.now()),
+        await store.scrubbing.restore(2, decodeBlock(bytes, true), Date.now(), true),
         false,
         JSON.stringify(forged),
       )
     }
+  })
+
+  it('takes names that a lost index cannot confirm only from more validators than may lie', async () => {
+    await Promise.all([prune(store, 2, 'app-1'), prune(peer, 2, 'app-1')])
+    await raw.close()
+    for (const part of ['blocks', 'index']) await rm(join(dir, part), { recursive: true })
+    raw = await openStoreDirectory(dir)
+    store = await LedgerStore.open(raw, chain.genesis)
+    const { leaves, holes, bytes } = decodeBlock(await peer.chain.blockBytes(2), true)
+    const source = (name: string, change: (place: number) => object = () => ({})) => {
+      const changed = new Map([...holes].map(([place, hole]) => [place, { ...hole, ...change(place) }]))
+      const blocks = [encodeLeaves({ leaves, holes: changed })]
+      return { name, member: {}, sync: async () => encodeSyncAnswer({ certificate: '', path: [], blocks }) }
+    }
+    const invented = (place: number) => ({ names: [new Uint8Array(32).fill(place)] })
+    const validators = ['ada', 'liar', 'first', 'second'].map((name) => ({ name }))
+    const validatorByName = new Map(validators.map((each) => [each.name, each]))
+    const members = { newest: { validators, validatorByName, cosigners: 3 } }
+    const sources = [
+      source('liar', invented),
+      source('learner', invented),
+      source('first', () => ({ prunedAt: RETENTION_TIME + 1 })),
+    ]
+    const ports = { store: { ...store, members }, sources: () => sources, clock: hurried, onRepaired() {} }
+    const logger = createLogger('ada', 'silent')
+    const repairs = new BlockRepairs({ ...ports, logger }, new AbortController().signal)
+    repairs.add(2)
+    for (let round = 0; round < 2; round++) {
+      await repairs.round()
+      assert.equal(repairs.size, 1)
+    }
+    sources.push(source('second'))
+    await repairs.round()
+    assert.deepEqual(await store.chain.blockBytes(2), bytes)
   })
 
   for (const way of ['a pass', 'a read']) {

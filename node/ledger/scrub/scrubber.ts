@@ -29,7 +29,7 @@ const INDEX_WAIT_MS = 10_000
 export type ScrubStatus = NonNullable<ClusterStatus['store']>
 
 export interface ScrubberPorts extends Pick<BlockRepairPorts, 'sources'> {
-  readonly store: Pick<LedgerStore, 'genesis' | 'indexes' | 'onCorruptRead' | 'scrubbing' | 'tip'>
+  readonly store: Pick<LedgerStore, 'genesis' | 'indexes' | 'members' | 'onCorruptRead' | 'scrubbing' | 'tip'>
   /** The names of LevelDB's files that the store has repaired by itself. */
   readonly repairedFiles?: Pick<Notices<string>, 'watch'>
   readonly featureStores?: FeatureStores

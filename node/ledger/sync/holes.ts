@@ -101,7 +101,7 @@ export class Holes {
 }
 
 /** Of members, only validators count. An observer cannot authenticate its sources, and relies on its operator's choice. */
-function mayConfirm({ name, member }: BlockSource, { validatorByName }: Membership): boolean {
+export function mayConfirm({ name, member }: BlockSource, { validatorByName }: Membership): boolean {
   if (!member) return true
   const validator = validatorByName.get(name)
   // A joining node has the names of its peers from another node, which may have given them to its own identities.
@@ -109,7 +109,7 @@ function mayConfirm({ name, member }: BlockSource, { validatorByName }: Membersh
 }
 
 /** One more than the validators that may lie (consensus/README.md), but not more than there are others. */
-function confirmationsFor({ validators, cosigners }: Membership): number {
+export function confirmationsFor({ validators, cosigners }: Membership): number {
   const { length } = validators
   return Math.max(1, Math.min(2 * cosigners - length, length - 1))
 }

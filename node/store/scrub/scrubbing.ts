@@ -1,5 +1,6 @@
 /** What the scrubber of a running node needs of its store: checks, the repair of a block, and its cursor. */
 import { fromU64, u64 } from '../../../src/bytes.ts'
+import type { Block } from '../../../src/ledger/block.ts'
 import type { Paced } from '../../platform/paced.ts'
 import { decodePaced, unlessCorrupt } from '../base/paced-reads.ts'
 import type { AppliedChain } from '../chain/applied-chain.ts'
@@ -46,15 +47,15 @@ export class Scrubbing {
   }
 
   /**
-   * Replaces a corrupt or missing block by `bytes` from an untrusted source. Returns false, and changes nothing, unless they
-   * are the block that was applied at `height`, with the same entries pruned, each by a retention policy that allows it.
+   * Replaces a corrupt or missing block by a copy from an untrusted source. Returns false, and changes nothing, unless it
+   * is the block that was applied at `height`, with the same entries pruned, each by a retention policy that allows it.
+   * @param isConfirmed whether an honest node has the same names in these tombstones. It counts if the index is unreadable.
    */
-  async restore(height: number, bytes: Uint8Array, paced: Paced, nowMs: number): Promise<boolean> {
-    const [block, facts] = [await decodePaced(bytes, paced), await this.#chain.facts(height)]
-    if (!block || block.id !== facts?.hash) return false
+  async restore(height: number, block: Block, nowMs: number, isConfirmed = false): Promise<boolean> {
+    if (block.id !== (await this.#chain.facts(height))?.hash) return false
     return this.#chain.rewriting(async () => {
-      if (!(await hasOwnTombstones(this.#parts, this.#chain, block, nowMs))) return false
-      await this.#parts.write({ blocks: [{ height, bytes }] }, true)
+      if (!(await hasOwnTombstones(this.#parts, this.#chain, block, nowMs, isConfirmed))) return false
+      await this.#parts.write({ blocks: [{ height, bytes: block.bytes }] }, true)
       this.#chain.rewritten(height)
       return true
     })
@@ -67,9 +68,6 @@ export class Scrubbing {
   }
 
   async setCursor(height: number): Promise<void> {
-    await this.#parts.records.write(
-      [height === 0 ? { key: CURSOR } : { key: CURSOR, value: u64(height) }],
-      false,
-    )
+    await this.#parts.records.write([{ key: CURSOR, ...(height > 0 && { value: u64(height) }) }], false)
   }
 }

@@ -1,6 +1,5 @@
 /** The hash of a block covers neither which entries are pruned nor the fields of their tombstones. This checks those of a peer's copy. */
 import { equalBytes } from '../../../src/bytes.ts'
-import { errorCode } from '../../../src/errors.ts'
 import type { Block } from '../../../src/ledger/block.ts'
 import {
   justifies,
@@ -23,23 +22,25 @@ export async function hasOwnTombstones(
   chain: AppliedChain,
   block: Block,
   nowMs: number,
+  areNamesConfirmed: boolean,
 ): Promise<boolean> {
   const { firstIndex, time } = block.seal
   if (firstIndex + block.leaves.length > chain.prunedTo) return !block.holes
   if (!(await hasOwnShape(blocks, block))) return false
   const decisions = new Map<number, RecordedRetention | undefined>()
-  for (const [place, tombstone] of block.holes ?? []) {
-    const { decision, names } = tombstone
+  for (const tombstone of block.holes?.values() ?? []) {
+    const { decision } = tombstone
     const own = block.leaves[decision - firstIndex]
     // If the decision is in another block that is lost, too, a later round tries again.
     if (!decisions.has(decision))
       decisions.set(decision, own ? recordedRetention(own, time) : await appliedRetention(chain, decision))
     if (!justifies(decisions.get(decision), tombstone, time, nowMs)) return false
-    // Invented names could give a tombstone the size of an entry.
+  }
+  // Invented names could give a tombstone the size of an entry. A lost part of the index may be waiting for this very block.
+  for (const [place, { names }] of block.holes ?? []) {
     if (new Set(names.map(String)).size !== names.length) return false
-    // A lost part of the index may be waiting for this very block. No signed entry is as small as 100 names.
-    const maySkip = (error: unknown) => errorCode(error) === 'store-failed' && names.length <= 100
-    const found = await index.events(names).catch((error) => (maySkip(error) ? [] : Promise.reject(error)))
+    const found = await index.events(names).catch(() => undefined)
+    if (!found) return areNamesConfirmed
     if (found.some((each) => each !== firstIndex + place)) return false
   }
   return true
