@@ -21,6 +21,7 @@ import { LedgerStore } from '../../node/store/ledger-store.ts'
 import { openStoreDirectory } from '../../node/store/open-store.ts'
 import { Archiver, archiveAll } from '../../node/store/transfer/archiver.ts'
 import { toHex } from '../../src/bytes.ts'
+import { decodeBlock } from '../../src/ledger/block.ts'
 import { encodeSyncAnswer } from '../../src/light/sync.ts'
 import {
   blockFilesOf,
@@ -432,6 +433,36 @@ describe('a store with an archive', function () {
     await assertLikePeer()
     // One more has the retention decision.
     assert.deepEqual((await segments()).slice(0, -1), [first, ...others])
+  })
+
+  it('restores all segments if the index, which is rebuilt from them, is lost, too', async () => {
+    await archive()
+    await close()
+    const lost = await segments()
+    assert.ok(lost.length > 4, 'more than are restored at once')
+    for (const name of lost) await rm(pathOf(name))
+    await rm(join(dir, 'store', 'index'), { recursive: true })
+    await reopen()
+    keep()
+    await until(() => keeper.status.restoredSegments === lost.length)
+    await store.indexes.settle()
+    await settled()
+    await assertLikePeer()
+  })
+
+  it('needs fsck for a lost block that its peers have pruned further, and then prunes again', async () => {
+    await archive()
+    await reopen()
+    await rm(pathOf((await store.archive.segmentAt(9)).name))
+    await prune(peer, 9)
+    await assert.rejects(prune(store, 9), UNAVAILABLE)
+    const offered = decodeBlock(await peer.chain.blockBytes(9), true)
+    assert.equal(await store.scrubbing.restore(9, offered, Date.now(), true), false)
+    await close()
+    await fsck({ fetch: async (from) => answerFrom(peer, await peer.certificates.newest(), from), keys: [] })
+    await reopen()
+    await Promise.all([prune(store, 9, 'app-1'), prune(peer, 9, 'app-1')])
+    await assertLikePeer()
   })
 
   it('loses nothing, and leaves nothing over, after a crash at any write', async () => {

@@ -68,7 +68,11 @@ export class LostSegments {
     restoring.missing = missing
     for (const height of missing) this.repairs.add(height)
     if (missing.length === 0) {
-      await archiver.repack(last)
+      // A repack may fail after its upload, because freeing needs the index, whose rebuild may wait for the next lost segment.
+      // The segment then stays stale, and is freed later.
+      await archiver.repack(last).catch((error: unknown) => {
+        if (archive.lost.has(last)) throw error
+      })
       logger.warn({ last }, 'a segment of the archive was verified and restored')
       onRestored()
     } else {
