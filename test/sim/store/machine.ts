@@ -5,13 +5,17 @@
 
 import { ArchiveKeeper } from '../../../node/ledger/archive/keeper.ts'
 import { Scrubber } from '../../../node/ledger/scrub/scrubber.ts'
+import type { BlockSource } from '../../../node/ledger/sync/source.ts'
 import { sleep } from '../../../node/platform/clock.ts'
 import { toRaftBlock } from '../../../node/store/chain/raft-log.ts'
 import { LedgerStore, type StoreParts } from '../../../node/store/ledger-store.ts'
 import type { StoreDirectoryOptions } from '../../../node/store/open-store.ts'
 import { equalBytes } from '../../../src/bytes.ts'
+import { sha256 } from '../../../src/crypto/hash.ts'
 import { errorCode, errorMessage } from '../../../src/errors.ts'
+import { decodeBlock } from '../../../src/ledger/block.ts'
 import type { Entry } from '../../../src/ledger/entry.ts'
+import { encodeLeaves } from '../../../src/ledger/hole.ts'
 import { encodeSyncAnswer } from '../../../src/light/sync.ts'
 import type { Random } from '../../consensus/sim/random.ts'
 import type { SimDisk } from '../disk.ts'
@@ -71,7 +75,7 @@ export class Machine {
       const logger = listeningLogger(
         (_, text, { error }) => this.life.alive && note(`${text}: ${error ?? ''}`),
       )
-      const ports = { store, sources: () => [this.#peer], clock: this.life, logger, meters: noMeters }
+      const ports = { store, sources: () => this.#peers, clock: this.life, logger, meters: noMeters }
       const log = await this.#readLog(store)
       this.store = store
       this.scrubber = new Scrubber({ ...ports, periodMs: 60_000, onFatal: (error) => this.#fatal(error) })
@@ -123,16 +127,25 @@ export class Machine {
       fail(`block ${height} is wrong`)
   }
 
-  /** Has every final block, with the same entries pruned. */
-  readonly #peer = {
-    name: 'peer',
-    sync: async (from: number) => {
+  /**
+   * Each has every final block. A running node takes only a copy with the same entries pruned, so one peer lags behind the
+   * pruning in flight, and one is ahead of it. The liar is no validator.
+   */
+  readonly #peers = [
+    { ...this.#peer('liar', (versions) => withInventedNames(versions[0]!)), member: { peerId: undefined } },
+    this.#peer('ahead', (versions) => versions.at(-1)!),
+    this.#peer('behind', (versions) => versions[0]!),
+  ]
+
+  #peer(name: string, choose: (versions: readonly Uint8Array[]) => Uint8Array): BlockSource {
+    const sync = async (from: number) => {
       const { model, random } = this.#world
       await sleep(this.life, random.int(1, 50))
       const heights = [from, from + 1, from + 2].filter((height) => height <= model.applied)
-      const blocks = heights.map((height) => random.pick(model.versions(height)))
+      const blocks = heights.map((height) => choose(model.versions(height)))
       return encodeSyncAnswer({ certificate: '', path: [], blocks })
-    },
+    }
+    return { name, sync }
   }
 
   /** Raft's state in a store that has just been opened. It must have all that was acknowledged. */
@@ -238,4 +251,12 @@ export class Machine {
     this.#tolerate(error)
     this.#world.onFatal()
   }
+}
+
+function withInventedNames(bytes: Uint8Array): Uint8Array {
+  const { leaves, holes = [] } = decodeBlock(bytes, true)
+  const forged = [...holes].map(
+    ([place, hole]) => [place, { ...hole, names: hole.names.map((name) => sha256(name)) }] as const,
+  )
+  return encodeLeaves({ leaves, holes: new Map(forged) })
 }

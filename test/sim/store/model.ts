@@ -32,10 +32,6 @@ export class Model {
     return this.#pruned.get(height) ?? []
   }
 
-  hasTombstones(height: number): boolean {
-    return this.#pruned.has(height) || this.pruning?.height === height
-  }
-
   pruned(): void {
     const { height, subject } = this.pruning!
     this.#pruned.set(height, [...this.prunedIn(height), subject])

@@ -77,8 +77,6 @@ class StoreSimulation implements Surroundings {
   readonly #lines: string[] = []
   /** The paths of the files that a fault has corrupted. */
   readonly #corrupted = new Set<string>()
-  /** Whether index files are corrupted, and not blocks with tombstones. A crash may still bring both faults together. */
-  readonly #losesIndex: boolean
   #machine: Machine | undefined
   #doom: { changes: number; power: boolean } | undefined
   #judgedVersion = -1
@@ -100,7 +98,6 @@ class StoreSimulation implements Surroundings {
       segmentBytes: random.int(20_000, 120_000),
       keepBytes: random.pick([0, 0, 150_000]),
     }
-    this.#losesIndex = random.chance(0.5)
   }
 
   readonly note = (text: string): void => {
@@ -177,16 +174,15 @@ class StoreSimulation implements Surroundings {
     return true
   }
 
-  /** A node must start without the block, and must not need it for the index records that check its tombstones. */
+  /** A node must start without the block. */
   #mayLose(height: number): boolean {
-    const indexed = this.#losesIndex ? -1 : (this.#machine?.store?.indexes?.durableHeight ?? -1)
-    return height < this.model.applied && (height <= indexed || !this.model.hasTombstones(height))
+    return height < this.model.applied
   }
 
   #corruptFile(isIndex: boolean): boolean {
     const { disk } = this
     const paths = isIndex
-      ? disk.files.paths(`${STORE}/index`).filter((path) => this.#losesIndex && path.endsWith('.idx'))
+      ? disk.files.paths(`${STORE}/index`).filter((path) => path.endsWith('.idx'))
       : this.model.script.steps.flatMap((_, height) => {
           const record = this.#mayLose(height) ? disk.record(blockKey(height), 'peek') : undefined
           return (record && disk.fileOf(record)) ?? []
@@ -318,6 +314,8 @@ class StoreSimulation implements Surroundings {
   async #pass(ms: number): Promise<void> {
     const { disk, bucket } = this
     const end = this.#timeline.now + ms
+    // Work that has just begun may have no event yet, and the time would run away from it.
+    await new Promise(setImmediate)
     for (let event = this.#timeline.next(end); event; event = this.#timeline.next(end)) {
       event.run()
       this.#steps++
