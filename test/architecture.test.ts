@@ -88,11 +88,6 @@ const STORE_ENTRIES = [
 /** The package's two exports, and what the commands for admins use. */
 const CLIENT_ENTRIES = ['index.ts', 'browser.ts', 'membership/api.ts'].map((file) => `/node/client/${file}`)
 
-/** Library code that only commands and features call. */
-const CLIENT_EXTRAS = ['log-events.ts', 'proof-writer.ts', 'verify-file.ts'].map(
-  (file) => `/node/client/${file}`,
-)
-
 /** Packages that have one home each, so that they can be replaced there. */
 const HOMES = [
   {
@@ -350,7 +345,7 @@ describe('the house', () => {
 
   it('has no file in client/ that its entry points do not reach', () => {
     const files = new Map(filesBelow('node/client').map((file) => [`/${file.path}`, file]))
-    const reached = new Set([...CLIENT_ENTRIES, ...CLIENT_EXTRAS].filter((path) => files.has(path)))
+    const reached = new Set(CLIENT_ENTRIES.filter((path) => files.has(path)))
     for (const path of reached)
       for (const each of importsOf(files.get(path)!)) if (files.has(each)) reached.add(each)
     assert.deepEqual(

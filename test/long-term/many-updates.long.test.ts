@@ -1,7 +1,7 @@
 /** A verifier whose policy is more than 1,000 membership changes old. */
 import assert from 'node:assert/strict'
 import { rename, writeFile } from 'node:fs/promises'
-import { writeProof } from '../../node/client/proof-writer.ts'
+import { writeProof } from '../../node/cli/proof-writer.ts'
 import { opensslSuite } from '../../node/crypto/openssl.ts'
 import { encodeUpdateFiles } from '../../src/light/update-files.ts'
 import { type PolicyUpdate, readPolicyUpdate } from '../../src/light/updates.ts'

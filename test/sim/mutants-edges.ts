@@ -149,7 +149,7 @@ export const EDGES: readonly Mutant[] = [
   // ---- the command line
   {
     why: 'trusts the policy that came with a proof',
-    file: 'node/client/verify-file.ts',
+    file: 'node/cli/verify-file.ts',
     find: '  if (!policy.isTrusted) {\n    const why',
     replace: '  if (!policy.isTrusted && leaves.length === 0) {\n    const why',
     suite: 'test/light/verify-command.long.test.ts',

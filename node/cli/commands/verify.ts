@@ -14,7 +14,6 @@ import { type Asked, checkAnswerable, checkAnswered, completeListOf } from '../.
 import type { Knowledge } from '../../client/long-term.ts'
 import { treeDirectory } from '../../client/policy-tree.ts'
 import { readHanded } from '../../client/proof-input.ts'
-import { verifyHanded } from '../../client/verify-file.ts'
 import { warningsIn } from '../../client/verify-proof.ts'
 import { verifierSuite } from '../../crypto/verifier-suite.ts'
 import { inFile, readJsonInput } from '../../platform/files.ts'
@@ -36,6 +35,7 @@ import { longTermJson } from '../text/long-term.ts'
 import { recordText } from '../text/record.ts'
 import { provenFields } from '../text/sealed-fields.ts'
 import { type ProvenEntry, setText, summaryText, verdictJson, verdictText } from '../text/verdict.ts'
+import { verifyHanded } from '../verify-file.ts'
 
 interface Options extends GlobalOptions, LongTermOptions, QuestionOptions {
   readonly policy?: string

@@ -4,6 +4,8 @@ import { matches } from '../../../src/ledger/pattern.ts'
 import type { LogToRead } from '../../../src/light/open-log.ts'
 import { COLLECTORS } from '../../api/reporter.ts'
 import { isUnavailable } from '../../blob/blob-store.ts'
+import { OperationError } from '../../platform/operation-error.ts'
+import type { Progress } from '../../platform/progress.ts'
 import {
   eventsOfLog,
   type Ignored,
@@ -11,9 +13,7 @@ import {
   type LogExtent,
   type LoggedEvent,
   shortDigest,
-} from '../../client/log-events.ts'
-import { OperationError } from '../../platform/operation-error.ts'
-import type { Progress } from '../../platform/progress.ts'
+} from '../common/log-events.ts'
 import { KINDS } from './config.ts'
 import { type Line, linesIn } from './lines.ts'
 import type { LogFile, OpenLog } from './log-files.ts'

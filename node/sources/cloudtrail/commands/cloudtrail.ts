@@ -9,11 +9,11 @@ import { createProgress } from '../../../cli/progress.ts'
 import { reporterOption } from '../../../cli/reporter-option.ts'
 import { fromDay } from '../../../cli/time-options.ts'
 import { nodeAddress } from '../../../client/connection.ts'
-import { ignoredText, prunedText } from '../../../client/log-events.ts'
 import { readingFailure } from '../../../client/server-files.ts'
 import { trustedLog } from '../../../client/trusted-log.ts'
 import { OperationError } from '../../../platform/operation-error.ts'
 import { counted, factSheet, table } from '../../../platform/text.ts'
+import { ignoredText, prunedText } from '../../common/log-events.ts'
 import type { TrailReport } from '../verify-trail.ts'
 
 interface Options extends GlobalOptions {

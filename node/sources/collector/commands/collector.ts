@@ -10,12 +10,12 @@ import { printJson, printStatus, printText } from '../../../cli/output.ts'
 import { createProgress } from '../../../cli/progress.ts'
 import { reporterOption } from '../../../cli/reporter-option.ts'
 import { fromDay } from '../../../cli/time-options.ts'
-import { ignoredText, prunedText } from '../../../client/log-events.ts'
 import { readingFailure } from '../../../client/server-files.ts'
 import { trustedLog } from '../../../client/trusted-log.ts'
 import { reasonOf } from '../../../platform/files.ts'
 import { OperationError } from '../../../platform/operation-error.ts'
 import { counted, factSheet, table } from '../../../platform/text.ts'
+import { ignoredText, prunedText } from '../../common/log-events.ts'
 import type { LogReport } from '../verify-log.ts'
 
 interface Options extends RpcOptions {

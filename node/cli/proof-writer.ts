@@ -7,13 +7,13 @@ import { BUNDLE_FILES } from '../../src/light/bundle.ts'
 import { type ProofFiles, pageDataOf } from '../../src/light/handed-proof.ts'
 import { type NodeCall, withPolicyHistory } from '../../src/light/policy-history.ts'
 import type { Proven } from '../../src/light/verify.ts'
+import { readProof } from '../client/proof-input.ts'
+import { fillProofPage } from '../client/proof-page.ts'
+import { checkReceived, type VerifiedLeaves, type Verifying } from '../client/verify-proof.ts'
 import { opensslSuite } from '../crypto/openssl.ts'
 import { draftOf, syncFolder, writeDurably } from '../platform/durable-file.ts'
 import { isAbsent, reasonOf } from '../platform/files.ts'
 import { OperationError } from '../platform/operation-error.ts'
-import { readProof } from './proof-input.ts'
-import { fillProofPage } from './proof-page.ts'
-import { checkReceived, type VerifiedLeaves, type Verifying } from './verify-proof.ts'
 
 /** The form of a proof follows from its file name. */
 export function formOf(path: string): 'folder' | 'zip' | 'html' {

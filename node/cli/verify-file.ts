@@ -10,14 +10,14 @@ import { BUNDLE_BYTES_MAX, type Bundle } from '../../src/light/bundle.ts'
 import { ANCHORS_FILE, type HandedProof } from '../../src/light/handed-proof.ts'
 import type { Means, Refusal } from '../../src/light/verify.ts'
 import { NO_POLICY } from '../../src/light/verify-saved.ts'
+import { type Knowledge, longTermOf, UNCONFIRMED } from '../client/long-term.ts'
+import { pinnedPolicyOf } from '../client/pinned-policies.ts'
+import { renewedBundle, treeDirectory } from '../client/policy-tree.ts'
+import { codeOf, type VerifiedLeaves, verifyProof } from '../client/verify-proof.ts'
 import { verifierSuite } from '../crypto/verifier-suite.ts'
 import { asKind, inFile, liesIn, readInput } from '../platform/files.ts'
 import { OperationError } from '../platform/operation-error.ts'
 import { cleanPolicyBytes } from '../platform/policy-file.ts'
-import { type Knowledge, longTermOf, UNCONFIRMED } from './long-term.ts'
-import { pinnedPolicyOf } from './pinned-policies.ts'
-import { renewedBundle, treeDirectory } from './policy-tree.ts'
-import { codeOf, type VerifiedLeaves, verifyProof } from './verify-proof.ts'
 
 export interface Trusting {
   /** The file of a trusted policy. */

@@ -3,13 +3,13 @@
  * events of the nodes' own collectors and connectors count, and those of reporters that the user names.
  */
 
-import { formatInstant, isObject, type JsonObject } from '../../src/json.ts'
-import { type LogToRead, type OpenLog, openLog } from '../../src/light/open-log.ts'
-import type { AsOf } from '../../src/light/view-age.ts'
-import { type Reporter, reporterOf } from '../api/reporter.ts'
-import type { Progress } from '../platform/progress.ts'
-import { counted, printable } from '../platform/text.ts'
-import { eventBlocks } from './event-blocks.ts'
+import { formatInstant, isObject, type JsonObject } from '../../../src/json.ts'
+import { type LogToRead, type OpenLog, openLog } from '../../../src/light/open-log.ts'
+import type { AsOf } from '../../../src/light/view-age.ts'
+import { type Reporter, reporterOf } from '../../api/reporter.ts'
+import { eventBlocks } from '../../client/event-blocks.ts'
+import type { Progress } from '../../platform/progress.ts'
+import { counted, printable } from '../../platform/text.ts'
 
 export interface LoggedEvent {
   /** Of its entry. */

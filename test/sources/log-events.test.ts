@@ -1,6 +1,6 @@
 /** The checks of collected logs read by the same rules as gates and reports. */
 import assert from 'node:assert/strict'
-import { eventsOfLog } from '../../node/client/log-events.ts'
+import { eventsOfLog } from '../../node/sources/common/log-events.ts'
 import { CI, EVENT } from '../ledger/fixture.ts'
 import { logOf } from '../support/log-to-read.ts'
 
