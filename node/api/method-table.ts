@@ -1443,6 +1443,8 @@ export type ClusterStatus = {
     /** Why the import has ended early */
     readonly problem?: string
   }
+  /** Problems of features, such as a disabled webhook */
+  readonly warnings?: string[]
   /** Certificates of this node that expire soon */
   readonly endings: {
     /** Purpose of the certificate */

@@ -273,6 +273,9 @@ export const ClusterStatus = Type.Object({
       { description: 'The progress of a start from an archive. Absent once all went well' },
     ),
   ),
+  warnings: Optional(
+    Type.Array(Type.String(), { description: 'Problems of features, such as a disabled webhook' }),
+  ),
   endings: Type.Array(
     Type.Object({
       use: Type.String({ description: 'Purpose of the certificate' }),

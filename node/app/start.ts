@@ -326,6 +326,7 @@ async function startOnce(
       witnesses: kernel.witnesses,
       steps: kernel.steps,
       endings: () => kernel.endings(),
+      warnings: () => kernel.warnings(),
       scrubbed: () => ({ ...scrubber.status, ...(keeper && { archive: keeper.status }) }),
       archiveStart: () => archiveStart.status,
       hints: peers,

@@ -83,6 +83,8 @@ export interface Kernel {
   sensitiveBy(indexes: () => Promise<ReadonlySet<number>>): void
   /** Adds a certificate of the node to those whose end its status and alerts announce. */
   warnOf(ending: () => Ending | undefined): void
+  /** Adds the present problems of a feature to the node's status: each with its next step, and fit for every reader. */
+  warnBy(warnings: () => readonly string[]): void
 }
 
 /**
@@ -136,6 +138,7 @@ export class OpeningKernel implements Kernel {
   #askPeer: AskPeer | undefined
   #sensitive: (() => Promise<ReadonlySet<number>>) | undefined
   readonly #pruneListeners: PruneListener[] = []
+  readonly #warnings: (() => readonly string[])[] = []
   readonly #endings: (() => Ending | undefined)[] = []
 
   /** @param linkKeys the default, which a feature may replace */
@@ -253,6 +256,14 @@ export class OpeningKernel implements Kernel {
 
   warnOf(ending: () => Ending | undefined): void {
     this.#endings.push(ending)
+  }
+
+  warnBy(warnings: () => readonly string[]): void {
+    this.#warnings.push(warnings)
+  }
+
+  warnings(): string[] {
+    return this.#warnings.flatMap((warnings) => warnings())
   }
 
   /** The certificates that end soon. */

@@ -90,6 +90,7 @@ export interface LedgerNodePorts extends Omit<ReplicaPorts, Provided>, Membershi
   /** Records events of this node in the ledger. */
   readonly outbox: Pick<Outbox, 'record' | 'size'>
   readonly endings?: ViewPorts['endings']
+  readonly warnings?: ViewPorts['warnings']
   readonly scrubbed?: ViewPorts['scrubbed']
   readonly archiveStart?: ViewPorts['archiveStart']
   /** Is told about the steps of entries, to trace them. */

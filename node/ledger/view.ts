@@ -43,6 +43,7 @@ export interface ViewPorts {
   readonly rules?: number
   /** Certificates that end soon. */
   readonly endings?: (() => readonly Ending[]) | undefined
+  readonly warnings?: (() => string[]) | undefined
   readonly archiveStart?: (() => ClusterStatus['archiveStart']) | undefined
   /** What the scrubber has found. */
   readonly scrubbed?: (() => NonNullable<ClusterStatus['store']>) | undefined
@@ -89,6 +90,7 @@ export class View implements LedgerView {
     const takesEntries = suspended === undefined && standing !== 'outside'
     const reads = !replica.isBehind && !lifecycle.isHeld
     const archiveStart = this.#ports.archiveStart?.()
+    const warnings = this.#ports.warnings?.() ?? []
     const follows = takesEntries && reads && replica.source !== undefined
     const common = { ...(leader === undefined ? {} : { leader }), cosigners, nodes }
     return {
@@ -106,6 +108,7 @@ export class View implements LedgerView {
       ...this.#epochs,
       ...(scrubbed && { store: scrubbed() }),
       ...(archiveStart && { archiveStart }),
+      ...(warnings.length > 0 && { warnings }),
       endings: endings().map(({ use, endsAt, warning, text }) => {
         return { use, ends: formatInstant(endsAt), days: warning, text }
       }),

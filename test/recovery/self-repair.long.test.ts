@@ -8,6 +8,7 @@ import { createClient } from '../../node/client/transport.ts'
 import { makeObserverFolder } from '../../node/folder/observer.ts'
 import { changeSettings } from '../../scripts/support/settings.ts'
 import { readGenesis } from '../../src/ledger/genesis.ts'
+import { qat } from '../cli/run-qat.ts'
 import { blockFilesOf } from '../store/fixture.ts'
 import { envelopeJson, event, signedEvent, until } from '../support/cluster.ts'
 import { Operator } from '../support/operator.ts'
@@ -269,9 +270,17 @@ describe('a node with corrupt files', function () {
     await cluster.start('delta')
     const statuses = [await deliver('spoiled'), await deliver('spoiled', zeros), await deliver('intact')]
     assert.deepEqual(statuses, [503, 503, 202])
+    const disabled = async () => {
+      const env = { QAT_RPC: cluster.url('delta'), QAT_TOKEN: cluster.token }
+      const { stdout } = await qat(['status'], { env })
+      assert.match(stdout, /^Ledger/)
+      return [...stdout.matchAll(/^Note +The webhook (\w+) is disabled/gm)].map(([, name]) => name)
+    }
+    assert.deepEqual(await disabled(), ['spoiled'])
     await assert.rejects(cluster.call('delta', 'node.reload'), /spoiled\.secret has changed although/)
     await put('spoiled', secret, 1_700_000_001.5)
     await cluster.call('delta', 'node.reload')
     assert.equal(await deliver('spoiled'), 202)
+    assert.deepEqual(await disabled(), [])
   })
 })

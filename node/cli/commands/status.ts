@@ -109,7 +109,9 @@ function clusterText(reply: Json): string {
     ['Epochs', epochsText(cluster.epochs)],
     ['Changes', count(cluster.sequence, '"sequence"')],
     ['Evidence', evidenceText(cluster.evidence)],
-    ...[...notes, ...endingsOf(cluster.endings)].map((note) => ['Note', note] as const),
+    ...[...notes, ...warningsOf(cluster.warnings), ...endingsOf(cluster.endings)].map(
+      (note) => ['Note', note] as const,
+    ),
   ])
   const rows = nodes.map(({ name, kind, role, online, rest }) => [
     name,
@@ -161,6 +163,10 @@ function importText(value: Json | undefined): string | undefined {
   const progress = `${height} of ${counted(target, 'block')}`
   const done = phase === 'importing' ? `imported ${progress}` : `verified the signatures of ${progress}`
   return typeof problem === 'string' ? `${done}; the import ended early: ${printable(problem)}` : done
+}
+
+function warningsOf(value: Json = []): string[] {
+  return array(value, '"warnings"', 0, INDEX_MAX).map((item) => text(item, 'A warning', NOTE_BYTES_MAX))
 }
 
 /** Says which certificates of the node end soon. */

@@ -41,6 +41,9 @@ const findingsOf = ({ hooks }: Senders) =>
 /** What comes from other files than qat.yaml. */
 const secretsOf = ({ hooks }: Senders) => hooks.map(({ secrets, redeliver }) => ({ secrets, redeliver }))
 
+const disabledText = (name: string): string =>
+  `The webhook ${name} is disabled, because its secret is corrupt. Restore the file that the node's log names, and run "qat node reload".`
+
 export async function open(
   kernel: Kernel,
   config: Static<typeof WebhooksConfig>,
@@ -52,6 +55,9 @@ export async function open(
     const error = `${corruptFileText(corruptSecret)} Then run "qat node reload".`
     kernel.logger.error({ hook: name, error }, 'a webhook is disabled, because its secret is corrupt')
   }
+  kernel.warnBy(() =>
+    senders.hooks.flatMap(({ name, corruptSecret }) => (corruptSecret ? [disabledText(name)] : [])),
+  )
   const inbox = await openInbox(kernel)
   meterInbox(inbox, kernel)
   const recorder = new Recorder(inbox, kernel)
