@@ -56,6 +56,12 @@ const mutants: readonly Mutant[] = [
     find: '  await bucket.flush()\n  await verify()',
     replace: '  await verify()',
   },
+  {
+    why: 'takes the names in a tombstone from any peer while its index is lost',
+    file: 'node/store/scrub/tombstone-check.ts',
+    find: 'return areNamesConfirmed',
+    replace: 'return true',
+  },
 ]
 
 export const STORE = mutants.map((mutant) => ({ ...mutant, flags: ['--only', 'store'] }))
