@@ -94,7 +94,7 @@ describe('an observer', () => {
     let open = 0
     let most = 0
     const { following, pass } = place((clock) => ({
-      async submit(leaf) {
+      async submit([leaf]) {
         most = Math.max(most, ++open)
         await new Promise<void>((go) => void clock.after(100, go))
         open--

@@ -8,7 +8,7 @@ import { noPeers } from '../../node/net/no-peers.ts'
 import { LedgerStore } from '../../node/store/ledger-store.ts'
 import { keyId } from '../../src/crypto/keys.ts'
 import { errorMessage } from '../../src/errors.ts'
-import { decodeEntry } from '../../src/ledger/entry.ts'
+import { decodeEntryOrGroup } from '../../src/ledger/group.ts'
 import { decodeSyncAnswer, encodeSyncAnswer } from '../../src/light/sync.ts'
 import type { Random } from '../consensus/sim/random.ts'
 import type { Cast } from './cast.ts'
@@ -183,9 +183,9 @@ export function sourceOf(
         },
         (bytes) => bytes.length,
       ),
-    submit: (leaf) =>
+    submit: (leaves) =>
       call(
-        async (ledger) => void (await ledger.submit(decodeEntry(leaf), 'pending', 0)),
+        async (ledger) => void (await ledger.submit(decodeEntryOrGroup(leaves), 'pending', 0)),
         () => 0,
       ),
   }

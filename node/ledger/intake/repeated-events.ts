@@ -22,7 +22,8 @@ export function isJudgedByEvent(entry: Entry, first: Entry): boolean {
 
 /**
  * A duplicate if each event repeats an earlier one, and otherwise a conflict. If the events are judged one by one, `earlier` in
- * its facts lists the positions of those that the ledger has, so that the sender can sign the others again.
+ * its facts lists the positions of those that the ledger has, so that the sender can sign the others again. `differing` lists
+ * those among them with other content.
  * @param earlier for each of `entry.names`, the leaf that has it. There is at least one.
  */
 export function judgeRepeated(entry: Entry, earlier: readonly (EarlierLeaf | undefined)[]): Rejection {
@@ -35,13 +36,14 @@ export function judgeRepeated(entry: Entry, earlier: readonly (EarlierLeaf | und
   if (verdicts.every((verdict): verdict is Duplicate => verdict?.outcome === 'duplicate'))
     return { outcome: 'duplicate', id: verdicts.at(-1)!.id, events: verdicts }
   const positions = verdicts.flatMap((verdict, position) => (verdict ? [position] : []))
-  const differing = verdicts.find((verdict) => verdict?.outcome === 'conflict')
-  const { id } = differing ?? first.leaf
-  const { message, facts } = differing?.error ?? {
+  const differing = positions.filter((position) => verdicts[position]!.outcome === 'conflict')
+  const conflict = verdicts.find((verdict) => verdict?.outcome === 'conflict')
+  const { id } = conflict ?? first.leaf
+  const { message, facts } = conflict?.error ?? {
     message: `The ledger has ${positions.length} of these ${verdicts.length} events, one of them in entry ${id}. Send only the others.`,
     facts: { id, ...(first.index !== undefined && { index: first.index }) },
   }
-  const error = new RefusedError('event-conflict', message, { ...facts, earlier: positions })
+  const error = new RefusedError('event-conflict', message, { ...facts, earlier: positions, differing })
   return { outcome: 'conflict', id, error }
 }
 

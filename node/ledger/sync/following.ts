@@ -3,8 +3,10 @@
  * of them, which tells it at once when more is final, and changes to another if that one fails, lies or lags. Everything
  * is verified, so a source can delay the observer, but not deceive it.
  */
+
 import { toHex } from '../../../src/bytes.ts'
 import { errorMessage } from '../../../src/errors.ts'
+import { splitAtSignatures } from '../../../src/ledger/group.ts'
 import { decodeSyncAnswer } from '../../../src/light/sync.ts'
 import { leafHash } from '../../../src/merkle/hash.ts'
 import { decodeEntryBundle } from '../../../src/merkle/tiles.ts'
@@ -64,7 +66,7 @@ export class Following {
   /** When sources that have failed may be chosen again, by `Clock.elapsed`. */
   readonly #uselessUntil = new Map<Source, number>()
   /** Entries to hand on, by hash: one that waits for long comes twice. */
-  readonly #entries = new Map<string, Uint8Array>()
+  readonly #entries = new Map<string, readonly Uint8Array[]>()
   #submitting = 0
 
   constructor(ports: FollowingPorts) {
@@ -108,8 +110,8 @@ export class Following {
    * again what does not get into a block.
    */
   send(_leader: string, _kind: FrameKind, frame: Uint8Array): boolean {
-    for (const leaf of decodeEntryBundle(frame, POOL_ENTRIES_MAX)) {
-      this.#entries.set(toHex(leafHash(leaf)), leaf)
+    for (const leaves of splitAtSignatures(decodeEntryBundle(frame, POOL_ENTRIES_MAX))) {
+      this.#entries.set(toHex(leafHash(leaves.at(-1)!)), leaves)
     }
     while (this.#submitting < SUBMITTED_AT_ONCE && this.#entries.size > 0) void this.#submit()
     return true
@@ -118,10 +120,10 @@ export class Following {
   /** Hands on one entry after the other, until none is left. */
   async #submit(): Promise<void> {
     this.#submitting++
-    for (const [hash, leaf] of this.#entries) {
+    for (const [hash, leaves] of this.#entries) {
       this.#entries.delete(hash)
       const source = this.#source
-      await this.#within(SUBMIT_MS, source.submit(leaf)).catch((error: unknown) => {
+      await this.#within(SUBMIT_MS, source.submit(leaves)).catch((error: unknown) => {
         const facts = { source: source.name, error: errorMessage(error) }
         this.#ports.logger.debug(facts, 'an entry was not forwarded')
       })

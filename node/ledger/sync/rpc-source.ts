@@ -42,9 +42,15 @@ export function rpcSource(
       const { answer } = await ask('ledger.sync', { from })
       return fromBase64(text(answer, '"answer"', 2 * SYNC_ANSWER_BYTES_MAX))
     },
-    submit: async (leaf) => {
-      const entry = parseJson(leaf, ENTRY_BYTES_MAX)
-      await client.call('entry.submit', { entry, wait: 'pending', timeoutMs: 0 })
+    submit: async (leaves) => {
+      const events = leaves.map((leaf) => parseJson(leaf, ENTRY_BYTES_MAX))
+      const entry = events.pop()
+      await client.call('entry.submit', {
+        entry,
+        ...(events.length > 0 && { events }),
+        wait: 'pending',
+        timeoutMs: 0,
+      })
     },
   }
 }

@@ -21,5 +21,5 @@ export interface Source extends BlockSource {
    */
   wait(size: number, timeoutMs: number): Promise<Progress>
   /** Hands on an entry of a client of the observer. */
-  submit(leaf: Uint8Array): Promise<void>
+  submit(leaves: readonly Uint8Array[]): Promise<void>
 }
