@@ -32,7 +32,7 @@ npm run bench:growth -- --keys N [--layout 5]
 Measures four nodes whose ledger has a short past, then four with a long one, in the same run. The past is signed for
 real: a million leaves take some ten minutes of two cores, and 10 GB, which the four nodes share.
 
-With --events, it measures one node whose past has events in batches of 32. Ten million take 9 GB. With --keys, it
+With --events, it measures one node whose past has events in signed groups. Ten million need 13 GB. With --keys, it
 measures the index of events alone. A hundred million keys take 6 GB.
 
   --leaves N     leaves of the long past (1000000)

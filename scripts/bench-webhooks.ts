@@ -76,7 +76,7 @@ async function measure({ rate, seconds, port, json, out }: ReturnType<typeof rea
       },
     })
     const after = await statusOf(node!.rpc)
-    line.done(`answered after ${round(load.latencyMs.p50)} ms, 99 % after ${round(load.latencyMs.p99)} ms`)
+    line.done(`answered after ${round(load.latencyMs.p50)} ms, 95 % after ${round(load.latencyMs.p95)} ms`)
     await conclude({
       name: 'bench-webhooks',
       figures: {

@@ -47,7 +47,7 @@ export async function measureEtcd(site: Site, ourClients: number): Promise<Findi
   const version = await etcdVersion()
   if (version === undefined) {
     site.line.done('etcd is not installed, so it is skipped. On Debian: "apt-get install etcd-server".')
-    return { figures: etcdFigures([], ourClients) }
+    return { figures: etcdFigures([], ourClients), latenciesMs: { etcd: [] } }
   }
   const clients = [...new Set([1, ...ETCD_CLIENTS, ourClients])]
   const runs = await runSetups(site, 'etcd', [{ name: DEFAULTS, clients, start: startEtcd }])
@@ -56,34 +56,40 @@ export async function measureEtcd(site: Site, ourClients: number): Promise<Findi
   return {
     versions: { etcd: version },
     figures,
+    latenciesMs: { etcd: bestOf(runs).latenciesMs },
     tables: [tableOf('etcd, three nodes, puts of 1 KB', 'puts', runs)],
   }
 }
 
 function etcdFigures(runs: readonly Run[], ourClients: number): Figures {
-  const { perS, p50Ms, p99Ms } = bestOf(runs)
+  const { perS, p50Ms } = bestOf(runs)
   const perSWith = (wanted: number) => bestOf(runs.filter(({ clients }) => clients === wanted)).perS
   return {
     etcdPutsPerS: perS,
     etcdPutsPerSSameClients: perSWith(ourClients),
     etcdPutsPerSSameSenders: perSWith(SENDERS.few),
     etcdP50Ms: p50Ms,
-    etcdP99Ms: p99Ms,
   }
 }
 
-/** A rival that the bench builds itself. */
-export async function measureGoRival(site: Site, rival: GoRival): Promise<Findings> {
+/**
+ * A rival that the bench builds itself.
+ * @param first the figures of the first round. Later rounds repeat the defaults only if they had the best throughput.
+ */
+export async function measureGoRival(site: Site, rival: GoRival, first?: Figures): Promise<Findings> {
   const { name, main, title, unit, setups } = rival
   const key = name.toLowerCase()
   const program = await buildWithGo(site, name, main)
-  if (!program) return { figures: figuresOf(key, []) }
-  const runs = await runSetups(site, name, setups(program.path))
-  const { perS, p50Ms } = bestOf(runs)
+  if (!program) return { figures: figuresOf(key, []), latenciesMs: { [key]: [] } }
+  const withDefaults = !first || first[`${key}DefaultPerS`] === first[`${key}PerS`]
+  const chosen = setups(program.path).filter((setup) => withDefaults || setup.name !== DEFAULTS)
+  const runs = await runSetups(site, name, chosen)
+  const { perS, p50Ms, latenciesMs } = bestOf(runs)
   site.line.done(`${name} ${program.version} at its best: ${perS} ${unit}/s; one client p50 ${p50Ms} ms`)
   return {
     versions: { [key]: program.version },
     figures: figuresOf(key, runs),
+    latenciesMs: { [key]: latenciesMs },
     tables: [tableOf(title, unit, runs)],
   }
 }

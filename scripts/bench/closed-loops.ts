@@ -2,24 +2,29 @@
 import { bar } from '../support/terminal.ts'
 import { type Bench, sign, tell } from './bench.ts'
 import { submitter } from './cluster.ts'
-import { round, significant } from './figures.ts'
+import { eventCosts } from './event-costs.ts'
+import { round, say, significant } from './figures.ts'
 import { closedLoop, type LoadResult, type Meter } from './load.ts'
 import { ClusterMeter } from './meters.ts'
 import type { Figure, Findings, Table } from './result.ts'
-import { fits, nameOf, SINGLE, type Workload } from './workload.ts'
+import { BATCH32, fits, GROUPED, nameOf, SINGLE, type Workload } from './workload.ts'
 
 export interface Measured {
   readonly result: LoadResult
   readonly meter: ClusterMeter
+  /** The growth of a node's directory from the first call to the last answer, including the warm-up. */
+  readonly grownBytes: number
 }
 
 /**
  * Calls in the first run of a workload, in addition to the clients' first ones. The run estimates how many entries the
  * measured one needs.
  */
-const PROBE_CALLS = { single: 1_500, batch: 300 }
+const PROBE_CALLS = { single: 1_500, batch: 300, group: 100 }
 /** Factor on that estimate, since later runs are faster than the first. */
-const SPEED_UP = 1.7
+const SPEED_UP = { single: 1.7, batch: 1.7, group: 2.5 }
+/** A run that uses up its entries early is repeated with more. */
+const TRIES = 3
 
 /**
  * Runs a closed loop: each client submits its next entry once the previous one is final.
@@ -33,6 +38,7 @@ export async function closedLoopOf(
 ): Promise<Measured> {
   const { cluster, line, rampSeconds } = bench
   const name = nameOf(workload)
+  const kind = workload.grouped ? 'group' : workload.events === 1 ? 'single' : 'batch'
   const clients = clientsOf(bench, workload)
   const { submit, close } = submitter(cluster.urls)
   const runOf = async (
@@ -58,14 +64,34 @@ export async function closedLoopOf(
     })
   }
   try {
-    // Without a meter, which may wait longer for its connections to busy nodes than this run takes.
-    const probeCalls = clients + (workload.events === 1 ? PROBE_CALLS.single : PROBE_CALLS.batch)
-    const probe = await runOf(`${name}, first run`, probeCalls, 0, 30)
-    const calls = clients + SPEED_UP * probe.perS * (rampSeconds + seconds)
-    const meter = new ClusterMeter(cluster.nodes)
-    const result = await runOf(name, calls, rampSeconds, seconds, meanwhile ? both(meter, meanwhile) : meter)
-    if (result.done === 0) throw new Error(`${name}: no entry became final within the measured time`)
-    return { result, meter }
+    let perS = cluster.rates.get(name)
+    if (perS === undefined) {
+      // Without a meter, which may wait longer for its connections to busy nodes than this run takes.
+      const probe = await runOf(`${name}, first run`, clients + PROBE_CALLS[kind], 0, 30)
+      if (probe.failed + probe.later > 0) tell(bench, `${name}, first run`, probe)
+      perS = probe.perS
+    }
+    for (let tries = 0; tries < TRIES; tries++) {
+      const calls = clients + SPEED_UP[kind] * perS * (rampSeconds + seconds)
+      const before = await cluster.storedBytes()
+      const meter = new ClusterMeter(cluster.nodes)
+      const result = await runOf(
+        name,
+        calls,
+        rampSeconds,
+        seconds,
+        meanwhile ? both(meter, meanwhile) : meter,
+      )
+      if (result.done > 0 && result.seconds >= seconds / 2) {
+        cluster.rates.set(name, result.perS)
+        return { result, meter, grownBytes: (await cluster.storedBytes()) - before }
+      }
+      tell(bench, `${name}, too short to count`, result)
+      perS = Math.max(1, 3 * perS)
+    }
+    throw new Error(
+      `${name}: no run kept its load for half of the time. Try a quiet machine, or more --seconds.`,
+    )
   } finally {
     close()
   }
@@ -78,26 +104,34 @@ function both(outer: Meter, inner: Meter): Meter {
   }
 }
 
-/** A batch is as much work as many entries, so a quarter of the clients keeps the nodes busy. */
-function clientsOf({ clients, cluster }: Bench, { events }: Workload): number {
-  return cluster.nodes.length * (events === 1 ? clients : Math.ceil(clients / 4))
+/**
+ * A batch is as much work as many entries, so a quarter of the clients keeps the nodes busy. Groups have as many events under
+ * way as batches of 32.
+ */
+function clientsOf({ clients, cluster }: Bench, { events, grouped }: Workload): number {
+  const share = events === 1 ? 1 : (grouped ? BATCH32.events / events : 1) / 4
+  return cluster.nodes.length * Math.ceil(clients * share)
 }
 
-export interface ClosedFindings extends Findings {
-  /** One-event entries per second. */
-  readonly perS: number
+/** Events that clients sign in groups, so that each is provable alone. */
+export async function measureGroups(bench: Bench, seconds: number): Promise<Findings> {
+  const measured = await closedLoopOf(bench, GROUPED, seconds)
+  const { result } = measured
+  const rate = `${round(result.perS * GROUPED.events)} events/s final over ${round(result.seconds, 1)} s`
+  bench.line.done(`${nameOf(GROUPED)}, ${clientsOf(bench, GROUPED)} clients: ${rate}`)
+  for (const [message, times] of result.why) say(`  ${times} × ${message}`)
+  return { figures: { groupSize: GROUPED.events, ...eventCosts(bench, 'grouped', measured, GROUPED.events) } }
 }
 
 export async function measureClosedLoops(
   bench: Bench,
   workloads: readonly Workload[],
   seconds: { readonly single: number; readonly others: number },
-): Promise<ClosedFindings> {
+): Promise<Findings> {
   const rows: (readonly Figure[])[] = []
   const tables: Table[] = []
   const figures: Record<string, Figure> = {}
   const unfit: string[] = []
-  let perS = 0
   let failed = 0
   for (const workload of workloads) {
     if (!(await fits(workload))) {
@@ -114,7 +148,6 @@ export async function measureClosedLoops(
       figures.eventsPerS32 = round(result.perS * 32)
     }
     if (!isSingle) continue
-    perS = result.perS
     tables.push(nodesTable(measured))
     Object.assign(figures, singleFigures(bench, measured))
   }
@@ -129,7 +162,6 @@ export async function measureClosedLoops(
     'RSS MiB',
   ]
   return {
-    perS,
     figures: { ...figures, closedFailed: failed },
     tables: [
       { title: 'Closed loop, submit → final', columns: [...columns, ...costs, 'loop p99 ms'], rows, ...note },
@@ -138,7 +170,10 @@ export async function measureClosedLoops(
   }
 }
 
-function singleFigures({ limitPerS }: Bench, { result, meter }: Measured): Record<string, Figure> {
+function singleFigures(
+  { limitPerS }: Bench,
+  { result, meter, grownBytes }: Measured,
+): Record<string, Figure> {
   const { done, perS, latencyMs } = result
   return {
     entriesPerS: round(perS),
@@ -149,6 +184,7 @@ function singleFigures({ limitPerS }: Bench, { result, meter }: Measured): Recor
     nodesCpuMsPerEntry: round(meter.nodesCpuMs / done, 2),
     clientCpuMsPerEntry: round(meter.clientCpuMs / done, 3),
     diskBytesPerEntry: perEntry(meter, 'diskBytes', done),
+    storedBytesPerEntry: round(grownBytes / result.total),
     sentBytesPerEntry: perEntry(meter, 'sentBytes', done),
     loopDelayP99Ms: round(meter.highest('loopDelayP99Ms'), 1),
     leaderChanges: meter.leaderChanges,

@@ -7,6 +7,8 @@ import { opensslSuite } from '../../node/crypto/openssl.ts'
 import { type Devnet, type DevnetNode, type DevnetOptions, startDevnet } from '../../node/devnet/devnet.ts'
 import { RPC_LIMITS } from '../../node/rpc/limits.ts'
 import type { Signer } from '../../src/crypto/suite.ts'
+import { sum } from './figures.ts'
+import { bytesIn } from './folder.ts'
 import { LeanPool } from './lean-http.ts'
 import type { Outcome } from './load.ts'
 
@@ -15,6 +17,8 @@ export class BenchCluster {
   /** Key of a submitter who may log any source and type. */
   readonly signer: Signer
   readonly urls: readonly string[]
+  /** Calls per second in the latest closed loop of each workload, by its name. */
+  readonly rates = new Map<string, number>()
 
   private constructor(devnet: Devnet, signer: Signer) {
     this.devnet = devnet
@@ -39,6 +43,11 @@ export class BenchCluster {
   /** The number of leaves, with two or three for each block. */
   async size(): Promise<number> {
     return (await statusOf(this.urls[0]!)).size
+  }
+
+  /** The mean size of the nodes' directories. */
+  async storedBytes(): Promise<number> {
+    return sum(await Promise.all(this.nodes.map(({ dir }) => bytesIn(dir)))) / this.nodes.length
   }
 
   async stop(): Promise<void> {

@@ -67,12 +67,18 @@ async function start(
     await programs.until(`The set of peers of ${url}`, () => hasAllPeers(url))
     await programs.until(`The first block of ${url}`, () => isInConsensus(url))
   }
-  return (clients, seconds) => (clients === 1 ? oneByOne(urls, seconds) : flood(urls, clients, seconds))
+  return (clients, seconds, callsMin) =>
+    clients === 1 ? oneByOne(urls, seconds, callsMin) : flood(urls, clients, seconds)
 }
 
 /** One client waits for the commit of each transaction. The validators propose in turns, so none is the best to ask. */
-function oneByOne(urls: readonly string[], seconds: number): Promise<Rate> {
-  return loopOver({ urls, request: () => transaction('broadcast_tx_commit'), outcomeOf }, 1, seconds)
+function oneByOne(urls: readonly string[], seconds: number, callsMin: number): Promise<Rate> {
+  return loopOver(
+    { urls, request: () => transaction('broadcast_tx_commit'), outcomeOf },
+    1,
+    seconds,
+    callsMin,
+  )
 }
 
 /**

@@ -35,10 +35,10 @@ export async function startEtcd(programs: Programs, dir: string, port: number): 
   }
   const puts = { urls: numbers.map(client), request: put, outcomeOf }
   await untilEachTakes(programs, puts)
-  return async (clients, seconds) => {
+  return async (clients, seconds, callsMin) => {
     // One client uses the leader, for the lowest latency. Many clients use all nodes.
     const urls = clients === 1 ? [await leaderOf(puts.urls)] : puts.urls
-    return loopOver({ ...puts, urls }, clients, seconds)
+    return loopOver({ ...puts, urls }, clients, seconds, callsMin)
   }
 }
 

@@ -1,8 +1,8 @@
 /**
- * Compares one validator that has a long past of events in batches with one that has a short past. A single node waits for
+ * Compares one validator that has a long past of grouped events with one that has a short past. A single node waits for
  * no peer, so the cost of its store shows most clearly.
  */
-import { mkdir, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
+import { mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { openLayout } from '../../node/devnet/layout.ts'
@@ -19,14 +19,14 @@ import { closedLoopOf } from './closed-loops.ts'
 import { BenchCluster } from './cluster.ts'
 import type { Conclusion } from './conclude.ts'
 import { round } from './figures.ts'
-import type { Close } from './folder.ts'
+import { bytesIn, type Close } from './folder.ts'
 import { copyShared } from './history.ts'
 import { cpuMsOf, diskBytesOf } from './machine.ts'
 import { peakRssMiB } from './meters.ts'
 import { foundWithPast } from './past.ts'
 import { measureProofs } from './proofs.ts'
 import { measureRestart } from './restart.ts'
-import { BATCH32, benchEntry } from './workload.ts'
+import { benchEntry, GROUPED } from './workload.ts'
 
 export interface FlatCostOptions {
   readonly events: number
@@ -40,9 +40,9 @@ export interface FlatCostOptions {
   readonly onClose: (close: Close) => void
 }
 
-/** About 1.6 MB. */
-const BLOCK_ENTRIES = 64
-const BYTES_PER_ENTRY = 30_000
+/** About 2 MB. */
+const BLOCK_GROUPS = Math.floor(2_048 / GROUPED.events)
+const BYTES_PER_EVENT = 1_300
 const READY_MS = 180_000
 const SCRUBBED_BLOCKS = 48
 const IDLE = { samples: 10, sampleMs: 500, share: 0.25 }
@@ -62,6 +62,7 @@ export async function flatCost(options: FlatCostOptions): Promise<Pick<Conclusio
   return {
     figures: {
       events: options.events,
+      groupSize: GROUPED.events,
       throughputRatio: ratio('eventsPerS'),
       cpuRatio: ratio('cpuUsPerEvent'),
       bytesRatio: Math.max(ratio('bytesPerEvent'), ratio('pastBytesPerEvent')),
@@ -83,19 +84,24 @@ export async function flatCost(options: FlatCostOptions): Promise<Pick<Conclusio
   }
 }
 
+/** The name has the size of the groups, so that a past of another shape is never continued. */
+function keptIn(data: string, events: number): string {
+  return join(data, `${events}-in-groups-of-${GROUPED.events}`)
+}
+
 /** Writes what is missing of the past, and lets the node's features read it. */
 async function prepare(events: number, { data, port, line, onClose }: FlatCostOptions): Promise<void> {
-  const dir = join(data, `${events}`)
+  const dir = keptIn(data, events)
   if (!(await stat(join(dir, MADE)).catch(() => false))) {
     let signed = 0
     const before = (await diskBytesOf(process.pid)) ?? Number.NaN
     await foundWithPast({
       ...{ layout: { dir, nodes: 1, port }, present: 1, line },
-      ...{ entries: Math.ceil(events / BATCH32.events), blockEntries: BLOCK_ENTRIES },
-      entryBytes: BYTES_PER_ENTRY,
+      ...{ entries: Math.ceil(events / GROUPED.events), blockEntries: BLOCK_GROUPS },
+      entryBytes: BYTES_PER_EVENT * GROUPED.events,
       pastEntry(number, signer) {
-        signed += BATCH32.events
-        return benchEntry(`past-${number}`, signer, BATCH32)
+        signed += GROUPED.events
+        return benchEntry(`past-${number}`, signer, GROUPED)
       },
     })
     const made: Made = {
@@ -128,7 +134,7 @@ async function untilIdle(pid: number): Promise<void> {
 }
 
 async function measure(events: number, { data, seconds, clients, line, onClose }: FlatCostOptions) {
-  const [kept, dir] = [join(data, `${events}`), join(data, 'run')]
+  const [kept, dir] = [keptIn(data, events), join(data, 'run')]
   const { pastBytesPerEvent }: Made = JSON.parse(await readFile(join(kept, MADE), 'utf8'))
   const remove = () => rm(dir, { recursive: true, force: true })
   onClose(remove)
@@ -140,8 +146,8 @@ async function measure(events: number, { data, seconds, clients, line, onClose }
   line.update(`${events} events: proofs …`)
   const { proveMs } = await measureProofs(cluster.urls[0]!)
   const bench = { cluster, line, clients, rampSeconds: 3, limitPerS: undefined }
-  const { result, meter } = await closedLoopOf(bench, BATCH32, seconds)
-  const done = result.done * BATCH32.events
+  const { result, meter } = await closedLoopOf(bench, GROUPED, seconds)
+  const done = result.done * GROUPED.events
   const rssMaxMiB = await peakRssMiB(cluster.nodes)
   line.update(`${events} events: restarts …`)
   const killed = await measureRestart(cluster.devnet, name, 'SIGKILL')
@@ -150,9 +156,9 @@ async function measure(events: number, { data, seconds, clients, line, onClose }
   await cluster.stop()
   const scrubbedPerDay = await inStore(folder, scrubRate)
   await remove()
-  line.done(`${events} events: ${round(result.perS * BATCH32.events)} events/s final`)
+  line.done(`${events} events: ${round(result.perS * GROUPED.events)} events/s final`)
   return {
-    eventsPerS: round(result.perS * BATCH32.events),
+    eventsPerS: round(result.perS * GROUPED.events),
     cpuUsPerEvent: round((1_000 * meter.nodesCpuMs) / done, 1),
     bytesPerEvent: round(meter.highest('diskBytes') / done),
     pastBytesPerEvent,
@@ -170,7 +176,7 @@ async function measure(events: number, { data, seconds, clients, line, onClose }
 /** The local bytes for each event of the short past after its blocks have moved to an archive, which copies them all. */
 async function archivedDisk({ data, small }: FlatCostOptions): Promise<number> {
   const dir = join(data, 'run')
-  await copyShared(join(data, `${small}`), dir)
+  await copyShared(keptIn(data, small), dir)
   const [node] = (await openLayout({ dir })).nodes
   const archive = join(dir, 'archive')
   await mkdir(archive)
@@ -204,20 +210,11 @@ async function inStore<T>(
 async function scrubRate({ scrubbing, chain }: LedgerStore): Promise<number> {
   const throttle = new Throttle(systemClock, 0.999, new AbortController().signal)
   const pass = scrubbing.pass(throttle.paced)
-  let entries = 0
+  let groups = 0
   for (let height = 1; height <= Math.min(SCRUBBED_BLOCKS, chain.tip.height); height++) {
     await pass.check(height)
     const { size, firstIndex } = (await chain.facts(height))!
-    entries += size - firstIndex - 1
+    groups += (size - firstIndex - 1) / (GROUPED.events + 1)
   }
-  return round((entries * BATCH32.events * SHARES.scrub * 86_400_000) / throttle.workedMs)
-}
-
-export async function bytesIn(dir: string, counts: (path: string) => boolean = () => true): Promise<number> {
-  let bytes = 0
-  for (const found of await readdir(dir, { recursive: true, withFileTypes: true })) {
-    const path = join(found.parentPath, found.name)
-    if (found.isFile() && counts(path)) bytes += (await stat(path)).size
-  }
-  return bytes
+  return round((groups * GROUPED.events * SHARES.scrub * 86_400_000) / throttle.workedMs)
 }

@@ -1,6 +1,7 @@
-/** Runs a bench in a temporary folder on the disk that it measures, and always removes the folder. */
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+/** The folders of a bench: a temporary one on the disk that it measures, which is always removed, and a cache. */
+import { statSync } from 'node:fs'
+import { mkdtemp, readdir, rm } from 'node:fs/promises'
+import { homedir, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { stopRequest } from '../../node/cli/stop-request.ts'
 import { say } from './figures.ts'
@@ -44,4 +45,19 @@ export async function inFolder(
     await closeAll()
     process.channel?.unref()
   }
+}
+
+/** Where the bench keeps a build between runs. */
+export function cacheFolder(name: string): string {
+  return join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'qat-bench', name)
+}
+
+/** The size of all files. A running node may delete some of them meanwhile. */
+export async function bytesIn(dir: string, counts: (path: string) => boolean = () => true): Promise<number> {
+  let bytes = 0
+  for (const found of await readdir(dir, { recursive: true, withFileTypes: true })) {
+    const path = join(found.parentPath, found.name)
+    if (found.isFile() && counts(path)) bytes += statSync(path, { throwIfNoEntry: false })?.size ?? 0
+  }
+  return bytes
 }

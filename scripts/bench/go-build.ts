@@ -1,8 +1,8 @@
 /** Builds the Go programs that the bench measures. Each has a folder in `go/`, whose go.mod pins its version, and whose go.sum pins the hashes. */
 import { cp, readFile } from 'node:fs/promises'
-import { homedir } from 'node:os'
 import { join } from 'node:path'
 import { errorMessage } from '../../src/errors.ts'
+import { cacheFolder } from './folder.ts'
 import { Programs } from './programs.ts'
 import type { Setup, Site } from './rival.ts'
 
@@ -36,7 +36,7 @@ export async function buildWithGo(site: Site, name: string, main: string): Promi
     return undefined
   }
   const source = join(import.meta.dirname, 'go', name.toLowerCase())
-  const cwd = join(process.env.XDG_CACHE_HOME || join(homedir(), '.cache'), 'qat-bench', name.toLowerCase())
+  const cwd = cacheFolder(name.toLowerCase())
   const path = join(cwd, name.toLowerCase())
   site.line.update(`building ${name} in ${cwd}; the first time takes minutes …`)
   try {

@@ -15,6 +15,7 @@ import type { Signer } from '../../src/crypto/suite.ts'
 import { sealBlock } from '../../src/ledger/block.ts'
 import { nextPlace } from '../../src/ledger/chain.ts'
 import type { Entry } from '../../src/ledger/entry.ts'
+import { leavesOf } from '../../src/ledger/group.ts'
 import { cosignerName } from '../../src/ledger/membership.ts'
 import { assembleCertificate } from '../../src/notes/certificate.ts'
 import { signCosignature } from '../../src/notes/cosignature.ts'
@@ -25,7 +26,7 @@ export interface HistoryOptions {
   readonly nodes: readonly HistoryNode[]
   readonly entries: number
   readonly blockEntries: number
-  /** Makes the entry with this number, counted from 0. */
+  /** Makes the entry or group with this number, counted from 0. */
   readonly entry: (number: number) => Promise<Entry>
   /** The blocks are spread evenly from this time until now. By default all are of now. */
   readonly fromMs?: number | undefined
@@ -56,7 +57,7 @@ export async function writeHistory(options: HistoryOptions): Promise<number> {
     let written: Promise<void> = Promise.resolve()
     for (let done = store.tip.height * blockEntries; done < entries; ) {
       const count = Math.min(blockEntries, entries - done)
-      const signed = await signAll(count, (i) => entry(done + i))
+      const signed = (await signAll(count, (i) => entry(done + i))).flatMap(leavesOf)
       await written
       const agoMs = Math.floor((Date.now() - (options.fromMs ?? Date.now())) * (1 - (done + count) / entries))
       const place = nextPlace(store.state, TERM, proposer.name, Date.now() - agoMs)

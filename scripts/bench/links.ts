@@ -18,7 +18,7 @@ import { RecordOpener, RecordSealer } from '../../node/links/records.ts'
 import { REKEY_LIMITS } from '../../node/links/session.ts'
 import { systemClock } from '../../node/platform/clock.ts'
 import type { Line } from '../support/terminal.ts'
-import { round, spread } from './figures.ts'
+import { median, round, spread } from './figures.ts'
 import type { Findings } from './result.ts'
 
 export interface LinksPlan {
@@ -71,7 +71,6 @@ export async function measureLinks(line: Line, plan: LinksPlan): Promise<Finding
   for (let i = 0; i < plan.rounds; i++) {
     smallUs.least.push(await costOfMessage(await encryptedSocket()))
   }
-  const median = (values: readonly number[]) => spread(values).p50
   const [plain, ours, renewing] = KINDS.map((kind) => median(rates[kind])) as [number, number, number]
   const renewalsPerS = renewals / (rates.renewing.length * (plan.mib / renewing))
   // As a part of a link's throughput, for one renewal in two minutes.

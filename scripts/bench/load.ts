@@ -99,6 +99,8 @@ class Tally {
   }
 }
 
+const POLL_MS = 50
+
 export interface ClosedLoopOptions {
   readonly clients: number
   /** The number of prepared calls. The loop ends after the last one, or when its time is over. */
@@ -106,6 +108,8 @@ export interface ClosedLoopOptions {
   /** Warm-up before the measured time, for the clients to start and the compilers to optimise. */
   readonly rampSeconds: number
   readonly seconds: number
+  /** The measured time goes on until this many calls have ended within it. */
+  readonly callsMin?: number
   readonly send: Send
   readonly meter?: Meter
   readonly onProgress?: (done: number) => void
@@ -113,7 +117,7 @@ export interface ClosedLoopOptions {
 
 /** Resolves when the last call has its answer. */
 export async function closedLoop(options: ClosedLoopOptions): Promise<LoadResult> {
-  const { clients, calls, rampSeconds, seconds, send, meter, onProgress } = options
+  const { clients, calls, rampSeconds, seconds, callsMin = 0, send, meter, onProgress } = options
   const tally = new Tally('answer')
   const over = new AbortController()
   let next = 0
@@ -129,7 +133,9 @@ export async function closedLoop(options: ClosedLoopOptions): Promise<LoadResult
   await sleep(rampSeconds * 1_000, undefined, { signal: over.signal }).catch(() => {})
   await meter?.begin()
   tally.begin()
+  const first = next
   await sleep(seconds * 1_000, undefined, { signal: over.signal }).catch(() => {})
+  while (next - first < callsMin && !over.signal.aborted) await sleep(POLL_MS)
   tally.end()
   await meter?.end()
   over.abort()

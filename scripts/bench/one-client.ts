@@ -12,15 +12,19 @@ import { SINGLE } from './workload.ts'
 const LONG_ENOUGH = 3_600
 
 /** Submits entries to the leader in sequence: first until each is ordered, then until each is final. */
-export async function measureOneClient(bench: Bench, calls: number): Promise<Findings> {
+export async function measureOneClient(
+  bench: Bench,
+  callsBy: Readonly<Record<'ordered' | 'final', number>>,
+): Promise<Findings> {
   const { cluster, line } = bench
   const leader = await cluster.leader()
   const urls = [leader?.rpc ?? cluster.urls[0]!]
   // Warms up the compilers.
-  const warmUp = Math.ceil(calls / 4)
+  const warmUp = Math.ceil(callsBy.ordered / 4)
   const results: LoadResult[] = []
   const before = await readCounts(cluster.urls)
   for (const stage of ['ordered', 'final'] as const) {
+    const calls = callsBy[stage]
     const requests = await sign(bench, `one client, ${stage}`, SINGLE, warmUp + calls, stage)
     const { submit, close } = submitter(urls)
     for (const request of requests.splice(0, warmUp)) await submit(request)
@@ -38,15 +42,13 @@ export async function measureOneClient(bench: Bench, calls: number): Promise<Fin
   }
   const after = await readCounts(cluster.urls)
   const perEntry = (what: keyof typeof after) =>
-    round((after[what] - before[what]) / (2 * (warmUp + calls)), 1)
+    round((after[what] - before[what]) / (2 * warmUp + callsBy.ordered + callsBy.final), 1)
   const [ordered, final] = results as [LoadResult, LoadResult]
   line.done(`one client: ordered p50 ${ms(ordered.latencyMs.p50)}, final p50 ${ms(final.latencyMs.p50)}`)
   return {
     figures: {
       orderedP50Ms: round(ordered.latencyMs.p50, 1),
-      orderedP99Ms: round(ordered.latencyMs.p99, 1),
       finalP50Ms: round(final.latencyMs.p50, 1),
-      finalP99Ms: round(final.latencyMs.p99, 1),
       // Earlier releases lack these metrics.
       ...(Number.isFinite(after.messages) && {
         roundMessages: perEntry('messages'),
@@ -54,6 +56,7 @@ export async function measureOneClient(bench: Bench, calls: number): Promise<Fin
       }),
       oneClientFailed: ordered.failed + final.failed + ordered.later + final.later,
     },
+    latenciesMs: { ordered: ordered.latencyMs.values, final: final.latencyMs.values },
     tables: [
       {
         title: 'One client',

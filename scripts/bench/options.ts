@@ -1,6 +1,7 @@
 /** The command line of `npm run bench`, and the plan with the duration of each part. */
 import { VALIDATORS_MAX } from '../../src/limits.ts'
 import { FLAG, OptionsError, parseCommandLine, wholeNumber } from '../support/command-line.ts'
+import { P99_CALLS_MIN } from './figures.ts'
 import type { LinksPlan } from './links.ts'
 import { BATCH32, NODES, SINGLE, type Workload } from './workload.ts'
 
@@ -14,31 +15,38 @@ export const PARTS = {
   idle: 'the CPU and memory of nodes that nobody uses',
   one: 'one client: submit → ordered, submit → final',
   closed: 'the highest throughput, by workload',
-  gateway: 'single events of token holders, which the nodes sign',
+  grouped: 'events that clients sign in groups: throughput, CPU time and disk space',
+  varied: 'the same for single events of token holders, with many sources and types',
+  gateway: 'the part varied, and token events of one source and type',
   steps: 'what qat log adds to a step of a pipeline',
   open: 'the latency that users see, at fixed lower rates',
   overload: 'three times the highest throughput',
   proofs: 'proofs made and verified, and made under load',
+  verifiers: 'proofs verified in Chromium, and qat audit',
   pages: 'the dashboard in Chromium, and 500 open pages',
 } as const
 
 export type Part = keyof typeof PARTS
 
 export const HELP = `npm run bench -- [--quick] [--only PART,…] [--json] [--out DIR] [--clients N] [--nodes N] [--qkd] [--port P]
-                  [--against REF]
+                  [--rounds N] [--calls N] [--seconds S] [--against REF]
 
-Measures four nodes on this machine and, in the same run, its physical limit and other software.
+Measures four nodes on this machine and, in the same run, its physical limit and other software. The systems take
+turns in several rounds, and a figure is the median of the rounds.
 
-  --quick       three to eight minutes instead of twenty-five or more
+  --quick       short loads and fewer workloads
   --only a,b    some parts only
   --json        one line of JSON at the end, on standard output; other output goes to standard error
   --out DIR     keep the result in DIR: bench.json, and README.md over all results there
+  --rounds N    number of rounds (3)
+  --calls N     least calls of one client over all rounds, and least proofs; a p99 needs the default (${P99_CALLS_MIN})
+  --seconds S   measured time of each load in the parts closed, grouped, varied and gateway
   --clients N   clients of a closed loop, for each node (256)
   --qkd         with a simulated KME in each node, and links that require its keys
   --nodes N     number of nodes (4)
   --port P      ports from P upwards, and from P + 1000 (18480)
-  --against REF compare with an earlier version, such as a tag or a commit: installs it in a temporary folder, runs both
-                three times in turns, and prints the ratio of each figure
+  --against REF compare with an earlier version, such as a tag or a commit: installs it in ~/.cache/qat-bench, runs both
+                in each round, and prints the ratio of each figure
 
 Parts:
 ${Object.entries(PARTS)
@@ -58,14 +66,14 @@ export interface Plan {
   readonly cometbft: number
   readonly tessera: number
   readonly idle: number
-  /** Submissions of the single client, for each stage. */
+  /** The least submissions of the single client in a round, for each stage. */
   readonly oneCalls: number
   readonly ramp: number
-  /** Duration of the workload SINGLE, and of each other one. */
+  /** Duration of the workloads SINGLE and GROUPED, and of each other one. */
   readonly single: number
   readonly others: number
   readonly workloads: readonly Workload[]
-  /** For each of the two loads of token holders. */
+  /** For each load of token holders. */
   readonly gateway: number
   /** Calls of `qat log`. */
   readonly steps: number
@@ -73,7 +81,7 @@ export interface Plan {
   readonly openShares: readonly number[]
   readonly open: number
   readonly overload: number
-  /** Of the load during which proofs are made. */
+  /** The least duration of each load during which proofs are made. */
   readonly proofs: number
   /** For each run, without and with open pages. */
   readonly pages: number
@@ -130,6 +138,9 @@ const FULL: Plan = {
 export interface Options {
   readonly plan: Plan
   readonly parts: ReadonlySet<Part>
+  readonly rounds: number
+  /** The least number of calls behind a latency, over all rounds. */
+  readonly calls: number
   readonly json: boolean
   readonly out: string | undefined
   readonly clients: number
@@ -152,9 +163,16 @@ export function readOptions(args: readonly string[]): Options {
     nodes: { type: 'string', default: `${NODES}` },
     port: { type: 'string', default: '18480' },
     against: { type: 'string' },
+    rounds: { type: 'string', default: '3' },
+    calls: { type: 'string', default: `${P99_CALLS_MIN}` },
+    seconds: { type: 'string' },
   })
+  const plan = values.quick ? QUICK : FULL
+  const seconds = values.seconds === undefined ? undefined : wholeNumber('--seconds', values.seconds, 1, 120)
   return {
-    plan: values.quick ? QUICK : FULL,
+    plan: seconds ? { ...plan, single: seconds, others: seconds, gateway: seconds } : plan,
+    rounds: wholeNumber('--rounds', values.rounds, 1, 100),
+    calls: wholeNumber('--calls', values.calls, 0, 10_000),
     parts: new Set(values.only === undefined ? partNames() : values.only.split(',').map(partOf)),
     json: values.json,
     out: values.out,
@@ -169,7 +187,7 @@ export function readOptions(args: readonly string[]): Options {
 
 /** The options that decide what is measured. */
 function sharedArgs(values: Readonly<Record<string, unknown>>): string[] {
-  return ['quick', 'qkd', 'only', 'clients', 'nodes', 'port'].flatMap((name) => {
+  return ['quick', 'qkd', 'only', 'seconds', 'clients', 'nodes', 'port'].flatMap((name) => {
     const value = values[name]
     if (value === undefined || value === false) return []
     return value === true ? `--${name}` : `--${name}=${value}`

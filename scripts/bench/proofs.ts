@@ -2,14 +2,14 @@
 
 import { type Client, createClient } from '../../node/client/transport.ts'
 import { opensslSuite } from '../../node/crypto/openssl.ts'
+import type { GroupPlace } from '../../src/ledger/dsse.ts'
 import { PAYLOAD_TYPES } from '../../src/ledger/payload-types.ts'
 import { type BundleTexts, bundleFromTexts } from '../../src/light/bundle.ts'
 import { verifyBundle } from '../../src/light/verify.ts'
-import { type Spread, spread } from './figures.ts'
+import { P99_CALLS_MIN, type Spread, spread } from './figures.ts'
 import { LeanConnection, preparePost } from './lean-http.ts'
-import { SINGLE } from './workload.ts'
+import { GROUPED, SINGLE } from './workload.ts'
 
-const PROOFS = 200
 /** Distance between the indexes, modulo the tree's size. It is prime, so that they do not repeat. */
 const STRIDE = 7_919
 /** Proofs before the measurement, to warm up connections, caches and compilers. */
@@ -21,10 +21,12 @@ export interface ProofResult {
   readonly bundles: readonly BundleTexts[]
   /** Size of entry and proof for an entry of the workload SINGLE, without the policy, which is the same for all. */
   readonly bundleBytes: Spread
+  /** The same for an event of the workload GROUPED. */
+  readonly groupedBundleBytes: Spread
   readonly treeSize: number
 }
 
-export async function measureProofs(rpc: string): Promise<ProofResult> {
+export async function measureProofs(rpc: string, count = P99_CALLS_MIN): Promise<ProofResult> {
   const client = createClient(rpc)
   // Uses the lean client, so that fetch does not add to the node's time.
   const connection = new LeanConnection(rpc)
@@ -33,7 +35,8 @@ export async function measureProofs(rpc: string): Promise<ProofResult> {
   const verifyMs: number[] = []
   const bundles: BundleTexts[] = []
   const bytes: number[] = []
-  for (let i = -WARM_UP; i < PROOFS; i++) {
+  const groupedBytes: number[] = []
+  for (let i = -WARM_UP; proveMs.length < count && i < 2 * count; i++) {
     const found = await entryNear(client, ((i + WARM_UP) * STRIDE) % size)
     if (!found) continue
     const { id } = found
@@ -50,7 +53,11 @@ export async function measureProofs(rpc: string): Promise<ProofResult> {
     proveMs.push(provedMs - startMs)
     verifyMs.push(verifiedMs - beganMs)
     bundles.push(files)
-    if (isSingle(found)) bytes.push(bundle.entry.length + bundle.proof.length)
+    if (!isStandardEvent(found)) continue
+    const { group } = found.entry.signatures[0]!
+    const length = bundle.entry.length + bundle.proof.length
+    if (!group) bytes.push(length)
+    else if (group.size === GROUPED.events) groupedBytes.push(length)
   }
   connection.close()
   return {
@@ -58,6 +65,7 @@ export async function measureProofs(rpc: string): Promise<ProofResult> {
     verifyMs: spread(verifyMs),
     bundles,
     bundleBytes: spread(bytes),
+    groupedBundleBytes: spread(groupedBytes),
     treeSize: size,
   }
 }
@@ -68,12 +76,16 @@ export function proofRequest(id: string): Buffer {
 
 interface Found {
   readonly id: string
-  readonly entry: { readonly payloadType: string; readonly payload: string }
+  readonly entry: {
+    readonly payloadType: string
+    readonly payload: string
+    readonly signatures: readonly { readonly group?: GroupPlace }[]
+  }
 }
 
 const SUBMITTED: readonly string[] = [PAYLOAD_TYPES.event, PAYLOAD_TYPES.batch]
 
-/** Returns the entry at this index, or the next one if the leaf there is a seal or genesis. */
+/** Returns the entry at this index, or the next one if the leaf there has no event. */
 export async function entryNear(client: Client, index: number): Promise<Found | undefined> {
   for (let at = index; at < index + 16; at++) {
     const found = await client.call<Found>('entry.get', { index: at }).catch(() => undefined)
@@ -82,7 +94,7 @@ export async function entryNear(client: Client, index: number): Promise<Found | 
   return undefined
 }
 
-function isSingle({ entry: { payloadType, payload } }: Found): boolean {
+function isStandardEvent({ entry: { payloadType, payload } }: Found): boolean {
   if (payloadType !== PAYLOAD_TYPES.event) return false
   const { data } = JSON.parse(Buffer.from(payload, 'base64').toString()) as { data?: { text?: string } }
   return data?.text?.length === SINGLE.dataBytes

@@ -84,4 +84,15 @@ export interface Findings {
   readonly figures: Figures
   readonly tables?: readonly Table[]
   readonly versions?: Readonly<Record<string, string>>
+  /** The duration of each call, by the prefix of a p99 that is taken over all rounds. */
+  readonly latenciesMs?: Readonly<Record<string, readonly number[]>>
+}
+
+export function merged(found: readonly Findings[]): Required<Findings> {
+  return {
+    figures: Object.assign({}, ...found.map(({ figures }) => figures)),
+    tables: found.flatMap(({ tables = [] }) => tables),
+    versions: Object.assign({}, ...found.map(({ versions }) => versions)),
+    latenciesMs: Object.assign({}, ...found.map(({ latenciesMs }) => latenciesMs)),
+  }
 }

@@ -23,6 +23,8 @@ export interface Site {
   readonly port: number
   /** For each setup and number of clients. A warm-up of a quarter of it comes first. */
   readonly seconds: number
+  /** The least number of calls of a single client. */
+  readonly callsMin?: number
   readonly onClose: (close: Close) => void
 }
 
@@ -33,7 +35,7 @@ export interface Setup {
   start(programs: Programs, dir: string, port: number): Promise<Load>
 }
 
-export type Load = (clients: number, seconds: number) => Promise<Rate>
+export type Load = (clients: number, seconds: number, callsMin: number) => Promise<Rate>
 
 export interface Rate extends Pick<LoadResult, 'perS' | 'failed' | 'why'> {
   /** Undefined if the clients do not wait for the commit. */
@@ -49,11 +51,13 @@ export interface Run extends Rate {
 export async function runSetups(site: Site, name: string, setups: readonly Setup[]): Promise<Run[]> {
   const runs: Run[] = []
   for (const setup of setups) {
+    // At the defaults of a rival that needs tuning, a call can take a second.
+    const own = setup.name === DEFAULTS && setups.length > 1 ? { ...site, callsMin: 0 } : site
     const tryAgain = (error: unknown) => {
       site.line.done(`${name}, ${setup.name}, did not finish: ${errorMessage(error)}`)
-      return runSetup(site, name, setup)
+      return runSetup(own, name, setup)
     }
-    runs.push(...(await runSetup(site, name, setup).catch(tryAgain)))
+    runs.push(...(await runSetup(own, name, setup).catch(tryAgain)))
   }
   return runs
 }
@@ -68,7 +72,7 @@ async function runSetup(site: Site, name: string, setup: Setup): Promise<Run[]> 
     const runs: Run[] = []
     for (const clients of setup.clients) {
       site.line.update(`${name}, ${setup.name}, ${clients} clients …`)
-      const rate = await load(clients, site.seconds)
+      const rate = await load(clients, site.seconds, clients === 1 ? (site.callsMin ?? 0) : 0)
       programs.check()
       for (const [message, times] of rate.why) say(`  ${times} × ${message}`)
       runs.push({ ...rate, setup: setup.name, clients })
@@ -87,7 +91,12 @@ export interface Calls {
 }
 
 /** Runs a closed loop, with the client that also loads our nodes. */
-export async function loopOver(calls: Calls, clients: number, seconds: number): Promise<LoadResult> {
+export async function loopOver(
+  calls: Calls,
+  clients: number,
+  seconds: number,
+  callsMin = 0,
+): Promise<LoadResult> {
   const { urls, request, outcomeOf } = calls
   const pool = new LeanPool(urls, clients)
   return closedLoop({
@@ -95,6 +104,7 @@ export async function loopOver(calls: Calls, clients: number, seconds: number): 
     calls: Number.POSITIVE_INFINITY,
     rampSeconds: seconds / 4,
     seconds,
+    callsMin,
     send: async (number) => outcomeOf(await pool.call(request(number))),
   }).finally(() => pool.close())
 }
@@ -108,20 +118,25 @@ export async function untilEachTakes(programs: Programs, { urls, request, outcom
   }
 }
 
-/** The highest throughput of these runs, and the lowest latencies of one client. Null without such a run. */
-export function bestOf(runs: readonly Run[]): Record<'perS' | 'p50Ms' | 'p99Ms', number | null> {
+interface Best {
+  readonly perS: number | null
+  readonly p50Ms: number | null
+  readonly latenciesMs: readonly number[]
+}
+
+/** The highest throughput of these runs, and the latencies of one client in the fastest setup. Null without such a run. */
+export function bestOf(runs: readonly Run[]): Best {
   const alone = runs.flatMap(({ clients, latencyMs }) => (clients === 1 && latencyMs?.count ? latencyMs : []))
-  const lowest = (p: 'p50' | 'p99') =>
-    alone.length === 0 ? null : round(Math.min(...alone.map((latencyMs) => latencyMs[p])), 2)
+  const [fastest] = alone.toSorted((a, b) => a.p50 - b.p50)
   const perS = runs.length === 0 ? null : round(highest(runs.map((run) => run.perS)))
-  return { perS, p50Ms: lowest('p50'), p99Ms: lowest('p99') }
+  return { perS, p50Ms: fastest ? round(fastest.p50, 2) : null, latenciesMs: fastest?.values ?? [] }
 }
 
 /** The best figures of all setups, and those at the defaults. */
 export function figuresOf(prefix: string, runs: readonly Run[]): Figures {
   const named = (name: string, some: readonly Run[]) => {
-    const { perS, p50Ms, p99Ms } = bestOf(some)
-    return { [`${name}PerS`]: perS, [`${name}P50Ms`]: p50Ms, [`${name}P99Ms`]: p99Ms }
+    const { perS, p50Ms } = bestOf(some)
+    return { [`${name}PerS`]: perS, [`${name}P50Ms`]: p50Ms }
   }
   const defaults = runs.filter(({ setup }) => setup === DEFAULTS)
   return { ...named(prefix, runs), ...named(`${prefix}Default`, defaults) }

@@ -11,7 +11,7 @@ import { u64 } from '../../src/bytes.ts'
 import { bar, type Line } from '../support/terminal.ts'
 import type { Conclusion } from './conclude.ts'
 import { round } from './figures.ts'
-import { bytesIn } from './flat-cost.ts'
+import { bytesIn } from './folder.ts'
 import { diskBytesOf } from './machine.ts'
 
 export interface StoreAloneOptions {

@@ -27,7 +27,7 @@ export const TESSERA: GoRival = {
         programs.start(program, [`-dir=${dir}`, `-listen=127.0.0.1:${port}`, ...flags])
         const adds = { urls: [`http://127.0.0.1:${port}`], request: () => ADD, outcomeOf }
         await untilEachTakes(programs, adds)
-        return (clients, seconds) => loopOver(adds, clients, seconds)
+        return (clients, seconds, callsMin) => loopOver(adds, clients, seconds, callsMin)
       },
     })),
 }

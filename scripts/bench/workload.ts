@@ -1,10 +1,14 @@
 /** The workloads: entries with a number of events and bytes of data each, signed before the clock starts. */
+import { randomBytes, randomUUID } from 'node:crypto'
 import { opensslSuite } from '../../node/crypto/openssl.ts'
+import { DEVNET_LEDGER } from '../../node/devnet/names.ts'
 import { utf8 } from '../../src/bytes.ts'
 import type { Signer } from '../../src/crypto/suite.ts'
 import { FormatError } from '../../src/errors.ts'
 import type { JsonObject } from '../../src/json.ts'
+import { Batch, FILLED_IN_BYTES, GROUP_CAPACITY } from '../../src/ledger/batches.ts'
 import { type Entry, signEntry } from '../../src/ledger/entry.ts'
+import { leavesOf, signGroup } from '../../src/ledger/group.ts'
 import { PAYLOAD_TYPES } from '../../src/ledger/payload-types.ts'
 import { ENTRY_BYTES_MAX } from '../../src/limits.ts'
 import { preparePost } from './lean-http.ts'
@@ -12,8 +16,10 @@ import { preparePost } from './lean-http.ts'
 export const NODES = 4
 
 export interface Workload {
-  /** Events per entry. */
+  /** Events per signature. */
   readonly events: number
+  /** The events form a signed group, and not a batch entry. */
+  readonly grouped?: true
   /** Bytes of data per event. Its attributes add about 230. */
   readonly dataBytes: number
   /** Returns the attributes of the next event. By default, events differ only in their id. */
@@ -23,10 +29,18 @@ export interface Workload {
 /** The standard workload, for the throughput of one-event entries and for all latencies. */
 export const SINGLE: Workload = { events: 1, dataBytes: 256 }
 export const BATCH32: Workload = { events: 32, dataBytes: 256 }
+export const GROUPED: Workload = { events: clientGroupSize(), dataBytes: 256, grouped: true }
 
-export function nameOf({ events, dataBytes }: Workload): string {
+/** How many of the standard events the client library puts into a group. */
+function clientGroupSize(): number {
+  const group = new Batch<number>(GROUP_CAPACITY)
+  const bytes = JSON.stringify(benchEvent(randomUUID())).length + FILLED_IN_BYTES
+  for (let i = 0; ; i++) if (!group.add(i, i, bytes)) return i
+}
+
+export function nameOf({ events, dataBytes, grouped }: Workload): string {
   const size = dataBytes >= 1_024 ? `${dataBytes / 1_024} KB` : `${dataBytes} B`
-  return `${events} × ${size}`
+  return `${grouped ? 'groups of ' : ''}${events} × ${size}`
 }
 
 export function benchEvent(id: string, dataBytes = SINGLE.dataBytes): JsonObject {
@@ -42,16 +56,20 @@ export function benchEvent(id: string, dataBytes = SINGLE.dataBytes): JsonObject
   }
 }
 
-/** Makes an entry. The ids of its events derive from `name`. */
+/** Makes an entry or a group. The ids of its events derive from `name`. */
 export function benchEntry(
   name: string,
   signer: Signer,
-  { events, dataBytes, vary } = SINGLE,
+  { events, dataBytes, grouped, vary } = SINGLE,
 ): Promise<Entry> {
   const list = Array.from({ length: events }, (_, i) => ({
     ...benchEvent(`${name}-${i}`, dataBytes),
     ...vary?.(),
   }))
+  if (grouped) {
+    const payloads = list.map((event) => utf8(JSON.stringify(event)))
+    return signGroup(payloads, DEVNET_LEDGER, signer, randomBytes)
+  }
   const payload = utf8(JSON.stringify(events === 1 ? list[0] : list))
   return signEntry(events === 1 ? PAYLOAD_TYPES.event : PAYLOAD_TYPES.batch, payload, signer)
 }
@@ -94,13 +112,22 @@ export async function signRequests(options: SignOptions): Promise<Buffer[]> {
   const worker = async () => {
     while (next < count) {
       const i = next++
-      const { bytes } = await benchEntry(`${name}-${i}`, signer, workload)
+      const entry = await benchEntry(`${name}-${i}`, signer, workload)
       const wait = typeof stage === 'string' ? stage : stage(i)
-      const call = `{"jsonrpc":"2.0","id":${i},"method":"entry.submit","params":{"wait":"${wait}","timeoutMs":${WAIT_MS},"entry":`
-      requests[i] = preparePost('/rpc', Buffer.concat([Buffer.from(call), bytes, Buffer.from('}}')]))
+      const params = `{"wait":"${wait}","timeoutMs":${WAIT_MS},${leafParams(entry)}}`
+      requests[i] = preparePost(
+        '/rpc',
+        `{"jsonrpc":"2.0","id":${i},"method":"entry.submit","params":${params}}`,
+      )
       onProgress?.(++done)
     }
   }
   await Promise.all(Array.from({ length: SIGNED_AT_ONCE }, worker))
   return requests
+}
+
+function leafParams(entry: Entry): string {
+  const leaves = leavesOf(entry).map(({ bytes }) => Buffer.from(bytes).toString())
+  const signed = `"entry":${leaves.pop()}`
+  return leaves.length === 0 ? signed : `${signed},"events":[${leaves.join(',')}]`
 }

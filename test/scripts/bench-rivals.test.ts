@@ -11,7 +11,15 @@ import { commitRate, rateOf } from '../../scripts/bench/commit-rate.ts'
 import { spread } from '../../scripts/bench/figures.ts'
 import { requiredVersion } from '../../scripts/bench/go-build.ts'
 import { Programs } from '../../scripts/bench/programs.ts'
-import { DEFAULTS, figuresOf, type Run, runSetups, type Site, tableOf } from '../../scripts/bench/rival.ts'
+import {
+  bestOf,
+  DEFAULTS,
+  figuresOf,
+  type Run,
+  runSetups,
+  type Site,
+  tableOf,
+} from '../../scripts/bench/rival.ts'
 import { TESSERA, outcomeOf as tesseraOutcomeOf } from '../../scripts/bench/tessera.ts'
 
 const site: Site = {
@@ -28,7 +36,7 @@ describe('a rival in Go', () => {
     process.env.PATH = ''
     try {
       const { figures, tables } = await measureGoRival(site, COMETBFT)
-      assert.deepEqual([figures.cometbftPerS, figures.cometbftDefaultP99Ms, tables], [null, null, undefined])
+      assert.deepEqual([figures.cometbftPerS, figures.cometbftDefaultP50Ms, tables], [null, null, undefined])
     } finally {
       process.env.PATH = path
     }
@@ -109,11 +117,10 @@ describe('the figures of a rival', () => {
     assert.deepEqual(figuresOf('x', runs), {
       xPerS: 80,
       xP50Ms: 30,
-      xP99Ms: 60,
       xDefaultPerS: 50,
       xDefaultP50Ms: 900,
-      xDefaultP99Ms: 1_800,
     })
+    assert.deepEqual(bestOf(runs).latenciesMs, [30, 30, 60])
   })
 
   it('have no latency if the clients do not wait for the commit', () => {

@@ -18,6 +18,7 @@ import { cpuMsOf } from '../../scripts/bench/machine.ts'
 import { metricIn } from '../../scripts/bench/meters.ts'
 import { readOptions } from '../../scripts/bench/options.ts'
 import { markdownTable, page, type Result, writeResult } from '../../scripts/bench/result.ts'
+import { summaryOf } from '../../scripts/bench/rounds.ts'
 import { fits } from '../../scripts/bench/workload.ts'
 import { OptionsError } from '../../scripts/support/command-line.ts'
 
@@ -25,15 +26,63 @@ const silent = { update: () => {}, done: () => {} }
 
 describe('the percentiles of a bench', () => {
   it('are measured values', () => {
-    const hundred = Array.from({ length: 100 }, (_, i) => 100 - i)
-    const { count, p50, p99, max } = spread(hundred)
-    assert.deepEqual({ count, p50, p99, max }, { count: 100, p50: 51, p99: 100, max: 100 })
+    const { count, p50, p99, max } = spread(Array.from({ length: 1_000 }, (_, i) => 1_000 - i))
+    assert.deepEqual({ count, p50, p99, max }, { count: 1_000, p50: 501, p99: 991, max: 1_000 })
     assert.equal(percentile([7], 0.99), 7)
     assert.ok(Number.isNaN(percentile([], 0.5)))
   })
 })
 
+describe('the rounds of a bench', () => {
+  it('give the median of the ratios within each round, with its range', () => {
+    const rounds = [
+      { groupedPerS: 3_000, cometbftPerS: 1_000 },
+      { groupedPerS: 4_000, cometbftPerS: 4_000 },
+      { groupedPerS: 2_500, cometbftPerS: 2_000 },
+    ].map((figures) => ({ figures: { ...figures, ...besideAims(figures).figures } }))
+    const { figures, ranges } = summaryOf(rounds)
+    const [row] = besideAims(figures, ranges).tables![0]!.rows
+    assert.deepEqual(row!.slice(1), [3_000, 2_000, 1.25, '1 to 3', '≥ 1.2', null])
+  })
+
+  it('do not take the higher of two values as their median', () => {
+    assert.equal(summaryOf([{ figures: { perS: 1 } }, { figures: { perS: 3 } }]).figures.perS, 2)
+  })
+
+  it('keep a failure, a peak and a figure that only one round has', () => {
+    const first = { groupedFailed: 2, rssMaxMiB: 900, defaultPerS: 5 }
+    const later = { figures: { groupedFailed: 0, rssMaxMiB: 100, defaultPerS: null } }
+    assert.deepEqual(summaryOf([{ figures: first }, later, later]), {
+      figures: first,
+      ranges: {},
+      tables: [],
+    })
+  })
+
+  it('have a p99 only if they have 1,000 calls together', () => {
+    const calls = (count: number, ms: number) => ({
+      figures: {},
+      latenciesMs: { final: Array(count).fill(ms) },
+    })
+    assert.deepEqual(summaryOf([calls(20, 90), calls(980, 5)]).figures, { finalP99Ms: 90, finalCalls: 1_000 })
+    assert.ok(Number.isNaN(summaryOf([calls(20, 90), calls(979, 5)]).figures.finalP99Ms))
+  })
+})
+
 describe('a closed loop', () => {
+  it('goes on after its time until it has enough calls', async () => {
+    const send = () => sleep<Outcome>(2, 'done')
+    const { latencyMs } = await closedLoop({
+      clients: 1,
+      calls: 1_000,
+      rampSeconds: 0,
+      seconds: 0,
+      callsMin: 50,
+      send,
+    })
+    assert.ok(latencyMs.count >= 50 && latencyMs.count < 1_000, `${latencyMs.count} calls`)
+  })
+
   it('keeps every client busy with one call, and ends after the last call', async () => {
     let underWay = 0
     let most = 0
@@ -84,8 +133,9 @@ describe('a closed loop', () => {
 describe('an open loop', () => {
   it('sends at its rate regardless of the answers, and counts a stall for every call that was due in it', async () => {
     // A server that stalls for the first 200 ms and then answers at once.
-    const openMs = performance.now() + 200
+    let openMs: number | undefined
     const send = async (): Promise<Outcome> => {
+      openMs ??= performance.now() + 200
       await sleep(Math.max(0, openMs - performance.now()))
       return 'done'
     }
@@ -213,13 +263,15 @@ describe('the workloads', () => {
 describe('the command line of the bench', () => {
   it('accepts parts by name', () => {
     assert.deepEqual([...readOptions(['--only', 'limits,closed']).parts], ['limits', 'closed'])
-    assert.equal(readOptions([]).parts.size, 15)
+    assert.equal(readOptions([]).parts.size, 18)
     assert.deepEqual([readOptions([]).nodes, readOptions(['--nodes', '7']).nodes], [4, 7])
     for (const wrong of [
       ['--only', 'all'],
       ['--clients', '0'],
       ['--clients', 'x'],
       ['--nodes', '0'],
+      ['--rounds', '0'],
+      ['--seconds', '0'],
       ['--fast'],
     ]) {
       assert.throws(() => readOptions(wrong), OptionsError)
@@ -320,8 +372,8 @@ describe('the aims', () => {
     assert.deepEqual(
       tables?.[0]?.rows.map((row) => row.slice(1)),
       [
-        [900, 3_600, 0.25, '≥ 1', '≥ 0.6'],
-        [null, null, 70, '≤ 60', '≤ 130'],
+        [900, 3_600, 0.25, null, '≥ 1', '≥ 0.6'],
+        [null, null, 70, null, '≤ 60', '≤ 130'],
       ],
     )
   })
