@@ -4,7 +4,7 @@ import type { Clock } from './clock.ts'
 export class Pacer {
   readonly #clock: Pick<Clock, 'soon'>
   readonly #perTurn: number
-  readonly #waiting: (() => void)[] = []
+  readonly #waiting: { readonly go: () => void; readonly weight: number }[] = []
   /** Callers that have gone on in this turn. */
   #passed = 0
 
@@ -13,17 +13,23 @@ export class Pacer {
     this.#perTurn = perTurn
   }
 
-  /** Resolves at once for the first callers of a turn, and in later turns for the others. Keeps their order. */
-  turn(): Promise<void> {
-    if (this.#passed === this.#perTurn) return new Promise((go) => this.#waiting.push(go))
-    if (this.#passed++ === 0) this.#clock.soon(() => this.#nextTurn())
+  /**
+   * Resolves at once for the first callers of a turn, and in later turns for the others. Keeps their order.
+   * @param weight for how many callers this one counts
+   */
+  turn(weight = 1): Promise<void> {
+    if (this.#passed >= this.#perTurn) return new Promise((go) => this.#waiting.push({ go, weight }))
+    if (this.#passed === 0) this.#clock.soon(() => this.#nextTurn())
+    this.#passed += weight
     return Promise.resolve()
   }
 
   #nextTurn(): void {
-    const next = this.#waiting.splice(0, this.#perTurn)
-    this.#passed = next.length
-    if (next.length > 0) this.#clock.soon(() => this.#nextTurn())
-    for (const go of next) go()
+    let count = 0
+    this.#passed = 0
+    while (count < this.#waiting.length && this.#passed < this.#perTurn)
+      this.#passed += this.#waiting[count++]!.weight
+    if (count > 0) this.#clock.soon(() => this.#nextTurn())
+    for (const { go } of this.#waiting.splice(0, count)) go()
   }
 }

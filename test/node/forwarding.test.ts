@@ -1,5 +1,7 @@
 /** Entries on their way to the leader, and what a node has promised to keep meanwhile. */
+
 import assert from 'node:assert/strict'
+import { randomBytes } from 'node:crypto'
 import { Forwarding } from '../../node/ledger/intake/forwarding.ts'
 import {
   decodeLagging,
@@ -9,13 +11,25 @@ import {
 } from '../../node/ledger/intake/peer-entries.ts'
 import { Pool } from '../../node/ledger/intake/pool.ts'
 import type { Rejection } from '../../node/ledger/intake/verdict.ts'
+import { utf8 } from '../../src/bytes.ts'
 import { type Change, encodeChange } from '../../src/ledger/change.ts'
 import { type Entry, signEntry } from '../../src/ledger/entry.ts'
+import { signGroup } from '../../src/ledger/group.ts'
 import { membershipOf } from '../../src/ledger/membership.ts'
 import { PAYLOAD_TYPES } from '../../src/ledger/payload-types.ts'
 import { BLOCK_ENTRIES_MAX } from '../../src/limits.ts'
 import { decodeEntryBundle } from '../../src/merkle/tiles.ts'
-import { ADA, adminSigner, CI, entryOf, exampleGenesis, LEDGER, validatorOf } from '../ledger/fixture.ts'
+import {
+  ADA,
+  adminSigner,
+  blankSigner,
+  CI,
+  EVENT,
+  entryOf,
+  exampleGenesis,
+  LEDGER,
+  validatorOf,
+} from '../ledger/fixture.ts'
 
 describe('forwarding', () => {
   function forwarding() {
@@ -42,6 +56,29 @@ describe('forwarding', () => {
   let entry: Entry
   before(async () => {
     entry = await entryOf({ id: 'build-1' })
+  })
+
+  it('sends whole groups, counts them by their events, and the leader decodes each once', async () => {
+    const { pool, sent, forwarding: node } = forwarding()
+    const events = Array.from({ length: 255 }, (_, i) => utf8(JSON.stringify({ ...EVENT, id: `${i}` })))
+    const group = await signGroup(events, LEDGER, blankSigner(adminSigner), randomBytes)
+    pool.add(group)
+    for (let i = 0; i < 30; i++) pool.add({ ...group, id: `copy ${i}` })
+    node.setLeader('bob')
+    assert.ok(sent.length > 1 && sent.every(({ count }) => count % 256 === 0))
+    assert.equal(
+      sent.reduce((sum, { count }) => sum + count, 0),
+      4_096,
+    )
+
+    const decoded = []
+    const admission = { hasRival: ({ id }) => decoded.push(id) > 0 }
+    const leader = new PeerEntries({ pool, admission, clock: { soon: setImmediate }, isLeader: () => true })
+    const leaves = group.leaves.map(({ bytes }) => bytes)
+    await leader.onForwarded('ada', leaves)
+    pool.remove(group.id)
+    await leader.onForwarded('ada', leaves)
+    assert.deepEqual(decoded, [group.id])
   })
 
   it('sends old entries again, but none that have left the pool', () => {

@@ -4,6 +4,13 @@ import { leavesOf } from '../../../src/ledger/group.ts'
 import { encodeEntryBundle } from '../../../src/merkle/tiles.ts'
 
 const FRAME_BYTES_MAX = 1_048_576
+/** So many event leaves cost a node about as much as one entry with its signature. */
+const LEAVES_PER_ENTRY = 4
+
+/** For how many entries a group of so many leaves counts in the limits of work. */
+export function weightOf(leaves: number): number {
+  return Math.ceil(leaves / LEAVES_PER_ENTRY)
+}
 
 /** Entry bundles with the leaves of all `entries`, in order. */
 export function entryFrames(entries: readonly Entry[]): Uint8Array[] {

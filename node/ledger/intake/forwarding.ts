@@ -2,10 +2,12 @@
  * Sends entries to the leader. They stay in the pool until they are in a block. They are sent again to each new leader,
  * and when they have not been ordered for a while.
  */
+
 import type { Entry } from '../../../src/ledger/entry.ts'
+import { leavesOf } from '../../../src/ledger/group.ts'
 import { FRAME, type Network } from '../../net/network.ts'
 import type { Clock } from '../../platform/clock.ts'
-import { entryFrames } from './entry-frames.ts'
+import { entryFrames, weightOf } from './entry-frames.ts'
 import type { Pool } from './pool.ts'
 
 /** Retry time for entries whose frame may have been lost. Ordering takes less than this under load. */
@@ -20,7 +22,7 @@ export class Forwarding {
   readonly #network: Pick<Network, 'send'>
   readonly #clock: Clock
   /** When each entry was last sent to the present leader, by id. */
-  readonly #sent = new Map<string, number>()
+  readonly #sent = new Map<string, { readonly atMs: number; readonly weight: number }>()
   /** Ids of entries to send. */
   readonly #waiting = new Set<string>()
   #leader: string | undefined
@@ -61,7 +63,7 @@ export class Forwarding {
     const now = this.#clock.elapsed()
     // Looks at the whole pool: entries may have come into it while another replica was running.
     for (const { id } of this.#pool.values()) {
-      if (now - (this.#sent.get(id) ?? Number.NEGATIVE_INFINITY) < RESEND_MS) continue
+      if (now - (this.#sent.get(id)?.atMs ?? Number.NEGATIVE_INFINITY) < RESEND_MS) continue
       this.#sent.delete(id)
       this.#waiting.add(id)
     }
@@ -86,13 +88,17 @@ export class Forwarding {
     if (leader === undefined) return
     const entries: Entry[] = []
     const now = this.#clock.elapsed()
+    let room = WINDOW_ENTRIES
+    for (const { weight } of this.#sent.values()) room -= weight
     for (const id of this.#waiting) {
-      if (this.#sent.size >= WINDOW_ENTRIES) break
+      if (room <= 0) break
       this.#waiting.delete(id)
       const entry = this.#pool.get(id)
       if (!entry) continue
       entries.push(entry)
-      this.#sent.set(id, now)
+      const weight = weightOf(leavesOf(entry).length)
+      this.#sent.set(id, { atMs: now, weight })
+      room -= weight
     }
     for (const frame of entryFrames(entries)) this.#network.send(leader, FRAME.forward, frame)
   }

@@ -2,6 +2,7 @@
  * Entries that other nodes send: to the leader, so that it orders them, and to every validator, when the leader has let
  * them wait too long. The leader answers only what its sender cannot know: that a learner lags too far to be promoted.
  */
+
 import { toHex } from '../../../src/bytes.ts'
 import { Reader } from '../../../src/codec/reader.ts'
 import { Writer } from '../../../src/codec/writer.ts'
@@ -16,6 +17,7 @@ import type { Clock } from '../../platform/clock.ts'
 import { Pacer } from '../../platform/pacer.ts'
 import type { LedgerStore } from '../../store/ledger-store.ts'
 import { type Admission, notCaughtUp } from './admission.ts'
+import { weightOf } from './entry-frames.ts'
 import type { Forwarding } from './forwarding.ts'
 import type { PendingEntries } from './pending-entries.ts'
 import { POOL_ENTRIES_MAX, type Pool } from './pool.ts'
@@ -61,10 +63,10 @@ export class PeerEntries {
 
   /** `leaves` have waited too long at another node. From now on this node waits for them, too. */
   async onLate(from: string, leaves: readonly Uint8Array[]): Promise<void> {
-    const { pool, forwarding, isLeader } = this.#ports
+    const { forwarding, isLeader } = this.#ports
     await this.#admit(from, leaves)
-    for (const leaf of leaves) {
-      const entry = pool.get(toHex(leafHash(leaf)))
+    for (const run of splitAtSignatures(leaves)) {
+      const entry = this.#pooled(run)
       if (entry && !isLeader()) forwarding.add(entry)
     }
   }
@@ -84,6 +86,10 @@ export class PeerEntries {
     }
   }
 
+  #pooled(leaves: readonly Uint8Array[]): Entry | undefined {
+    return this.#ports.pool.get(toHex(leafHash(leaves.at(-1)!)))
+  }
+
   /** Admits what can be admitted. Returns the hashes of changes that promote a lagging learner. */
   async #admit(from: string, leaves: readonly Uint8Array[]): Promise<Uint8Array[]> {
     const peer = this.#peers.get(from) ?? {
@@ -92,13 +98,14 @@ export class PeerEntries {
     }
     this.#peers.set(from, peer)
     if (peer.waitingBytes > WAITING_BYTES_MAX) return []
-    const runs = splitAtSignatures(leaves)
+    // A slow leader gets everything again. Decoding a group again would make it slower still.
+    const runs = splitAtSignatures(leaves).filter((run) => run.length === 1 || !this.#pooled(run))
     const bytesOf = (run: readonly Uint8Array[]): number => run.reduce((sum, { length }) => sum + length, 0)
     const bytes = runs.reduce((sum, run) => sum + Math.max(bytesOf(run), ENTRY_BYTES_MIN), 0)
     const lagging: Uint8Array[] = []
     let fault: string | undefined
     const admit = async (run: readonly Uint8Array[]) => {
-      await peer.pacer.turn()
+      await peer.pacer.turn(weightOf(run.length))
       if (fault !== undefined) return
       try {
         const entry = decodeEntryOrGroup(run)

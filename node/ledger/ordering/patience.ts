@@ -5,10 +5,12 @@
  *
  * The limits hold for each submitter. Under load all of them wait, but the leader may pass over none.
  */
+
 import type { Entry } from '../../../src/ledger/entry.ts'
+import { leavesOf } from '../../../src/ledger/group.ts'
 import { FRAME, type Network } from '../../net/network.ts'
 import type { Clock } from '../../platform/clock.ts'
-import { entryFrames } from '../intake/entry-frames.ts'
+import { entryFrames, weightOf } from '../intake/entry-frames.ts'
 import { type Pool, submitterOf } from '../intake/pool.ts'
 import type { AppliedBatch } from './block-pipeline.ts'
 
@@ -72,7 +74,7 @@ export class Patience {
     const submitters = new Map<string, number>()
     for (const entry of pool.values()) {
       const submitter = submitterOf(entry)
-      submitters.set(submitter, (submitters.get(submitter) ?? 0) + 1)
+      submitters.set(submitter, (submitters.get(submitter) ?? 0) + weigh(entry))
     }
     const late: Entry[] = []
     let tooLate = this.#isUnfinal(now)
@@ -91,8 +93,13 @@ export class Patience {
       if (!submitters.has(submitter)) this.#orderedAt.delete(submitter)
     // Shown also if this node knows no leader: the others may have one that keeps its blocks from this node.
     const shown: Entry[] = []
+    let room = SHOWN_MAX
+    for (const id of this.#shown.keys()) room -= weigh(pool.get(id)!)
     for (const entry of late) {
-      if (!this.#shown.has(entry.id) && this.#shown.size >= SHOWN_MAX) continue
+      if (!this.#shown.has(entry.id)) {
+        if (room <= 0) continue
+        room -= weigh(entry)
+      }
       this.#shown.set(entry.id, now)
       shown.push(entry)
     }
@@ -121,4 +128,8 @@ export class Patience {
       this.#unfinal !== undefined && now - Math.max(this.#unfinal.since, this.#leaderSince) >= STARVING_MS
     )
   }
+}
+
+function weigh(entry: Entry): number {
+  return weightOf(leavesOf(entry).length)
 }

@@ -20,6 +20,6 @@ export interface Source extends BlockSource {
    * waited for, because enough observers follow it already.
    */
   wait(size: number, timeoutMs: number): Promise<Progress>
-  /** Hands on an entry of a client of the observer. */
+  /** Hands on the leaf of an entry, or those of a group, for a client of the observer. */
   submit(leaves: readonly Uint8Array[]): Promise<void>
 }
