@@ -94,6 +94,7 @@ export class ProofError extends QatError<
   | 'no-contradiction'
   | 'wrong-accused'
   | 'wrong-submitter'
+  | 'wrong-group'
   | 'out-of-range'
   | 'bad-time'
   | 'after-now'

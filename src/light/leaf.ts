@@ -9,11 +9,13 @@ import { signatureCheck, verifyAll } from '../ledger/entry.ts'
 import { decodeEpochPayload } from '../ledger/epoch-record.ts'
 import { type Claim, readClaims } from '../ledger/event.ts'
 import { readParameters } from '../ledger/genesis.ts'
+import { decodeGroupStatement } from '../ledger/group-statement.ts'
 import { decodeMember } from '../ledger/member.ts'
 import { PAYLOAD_TYPES } from '../ledger/payload-types.ts'
 import { decodeSeal } from '../ledger/seal.ts'
 
-export type LeafKind = 'entry' | 'change' | 'decision' | 'epoch' | 'seal' | 'genesis' | 'member'
+/** An event leaf is an `entry`, and the signature leaf of its group is a `group`. */
+export type LeafKind = 'entry' | 'group' | 'change' | 'decision' | 'epoch' | 'seal' | 'genesis' | 'member'
 
 export interface Leaf {
   readonly kind: LeafKind
@@ -48,6 +50,9 @@ export function readLeaf(bytes: Uint8Array): Leaf {
     case PAYLOAD_TYPES.epoch:
       decodeEpochPayload(payload)
       return { kind: 'epoch', envelope, claims: [] }
+    case PAYLOAD_TYPES.group:
+      decodeGroupStatement(payload)
+      return { kind: 'group', envelope, claims: [] }
     case PAYLOAD_TYPES.decision:
       return { kind: 'decision', envelope, claims: readClaims(payloadType, payload) }
     default:

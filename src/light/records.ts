@@ -1,7 +1,7 @@
 /**
- * The ledger's own records about an entry, as part of its proof: genesis, the seal of the entry's block (when), and
- * the record of its submitter (who). Each is a leaf of the same certified tree, so a verifier need not ask or trust
- * anyone else.
+ * The ledger's own records about an entry, as part of its proof: genesis, the seal of the entry's block (when), the
+ * record of its submitter (who), and for an event leaf the signature leaf of its group. Each is a leaf of the same
+ * certified tree, so a verifier need not ask or trust anyone else.
  */
 import { fromUtf8, toHex, utf8 } from '../bytes.ts'
 import { keyId } from '../crypto/keys.ts'
@@ -10,16 +10,20 @@ import { FormatError, ProofError, RefusedError } from '../errors.ts'
 import { array, count, fields, type Json, parseCanonicalJson } from '../json.ts'
 import { checkPermission } from '../ledger/chain.ts'
 import { decodeChange } from '../ledger/change.ts'
-import { type Envelope, respell } from '../ledger/dsse.ts'
+import { type Envelope, groupPlaceOf, respell } from '../ledger/dsse.ts'
 import type { Claim } from '../ledger/event.ts'
 import { type GenesisParameters, readParameters } from '../ledger/genesis.ts'
+import { groupRange } from '../ledger/group.ts'
+import { decodeGroupStatement, type GroupStatement } from '../ledger/group-statement.ts'
 import { decodeMember, type Submitter } from '../ledger/member.ts'
 import { PAYLOAD_TYPES, SUBMITTED } from '../ledger/payload-types.ts'
 import { decodeSeal, hash, type Seal } from '../ledger/seal.ts'
-import { PROOF_HASHES_MAX, RECORDS_BYTES_MAX } from '../limits.ts'
+import { GROUP_EVENTS_MAX, PROOF_HASHES_MAX, RECORDS_BYTES_MAX } from '../limits.ts'
 import { leafHash } from '../merkle/hash.ts'
 import { verifyInclusion } from '../merkle/verify.ts'
 import { checkSignatures } from './leaf.ts'
+
+const EVENT_PATH_MAX = Math.ceil(Math.log2(GROUP_EVENTS_MAX))
 
 /** A leaf and its place in the proof's tree. */
 export interface PlacedLeaf {
@@ -30,10 +34,18 @@ export interface PlacedLeaf {
   readonly path: readonly Uint8Array[]
 }
 
+/** The signature leaf of an event's group. */
+export interface GroupRecord extends PlacedLeaf {
+  /** The inclusion path of the event leaf in the tree of its group. */
+  readonly eventPath: readonly Uint8Array[]
+}
+
 /** The records as a node collects them. */
 export interface RecordLeaves {
   /** The first leaf of the tree, with the ledger's parameters. */
   readonly genesis: PlacedLeaf
+  /** Present if and only if the entry is an event leaf. */
+  readonly group?: GroupRecord
   /** The last leaf of the entry's block. */
   readonly seal: PlacedLeaf
   /**
@@ -46,6 +58,7 @@ export interface RecordLeaves {
 /** The records as `decodeRecords` parses them. Nothing is verified. */
 export interface Records {
   readonly genesis: PlacedLeaf & { readonly parameters: GenesisParameters }
+  readonly group?: GroupRecord & { readonly envelope: Envelope; readonly statement: GroupStatement }
   readonly seal: PlacedLeaf & { readonly seal: Seal }
   /** `ledger` is the ledger for which the change was signed. */
   readonly submitter?: PlacedLeaf & { readonly record: Submitter; readonly ledger?: string }
@@ -59,11 +72,13 @@ export function encodeRecords(records: RecordLeaves): Uint8Array {
 }
 
 /** The text of `encodeRecords`, for leaves that are known to be right. Leaves are canonical JSON, so they go in as they are. */
-export function printRecords({ genesis, seal, submitter }: RecordLeaves): string {
-  const print = ({ index, leaf, path }: PlacedLeaf) =>
-    `{"index":${index},"leaf":${fromUtf8(leaf)},"path":${JSON.stringify(path.map(toHex))}}`
+export function printRecords({ genesis, group, seal, submitter }: RecordLeaves): string {
+  const hashes = (path: readonly Uint8Array[]) => JSON.stringify(path.map(toHex))
+  const print = ({ index, leaf, path }: PlacedLeaf, before = '') =>
+    `{${before}"index":${index},"leaf":${fromUtf8(leaf)},"path":${hashes(path)}}`
+  const second = group ? `,"group":${print(group, `"eventPath":${hashes(group.eventPath)},`)}` : ''
   const last = submitter ? `,"submitter":${print(submitter)}` : ''
-  return `{"genesis":${print(genesis)},"seal":${print(seal)}${last}}`
+  return `{"genesis":${print(genesis)}${second},"seal":${print(seal)}${last}}`
 }
 
 /** Reads the output of `encodeRecords`, and rejects anything else. Verifies nothing. Throws FormatError. */
@@ -72,18 +87,30 @@ export function decodeRecords(bytes: Uint8Array): Records {
     parseCanonicalJson(bytes, RECORDS_BYTES_MAX),
     'The records',
     ['genesis', 'seal'],
-    ['submitter'],
+    ['group', 'submitter'],
   )
   const genesis = placed(found.genesis, '"genesis"', [PAYLOAD_TYPES.genesis])
   const seal = placed(found.seal, '"seal"', [PAYLOAD_TYPES.seal])
   const { parameters } = readParameters(genesis.envelope)
   const records = {
     genesis: { ...genesis.placed, parameters },
+    ...(found.group !== undefined && { group: groupFromJson(found.group) }),
     seal: { ...seal.placed, seal: decodeSeal(seal.envelope.payload) },
   }
   if (found.submitter === undefined) return records
   const submitter = placed(found.submitter, '"submitter"', [PAYLOAD_TYPES.member, PAYLOAD_TYPES.change])
   return { ...records, submitter: { ...submitter.placed, ...submitterIn(submitter.envelope) } }
+}
+
+function groupFromJson(value: Json): NonNullable<Records['group']> {
+  const { eventPath, ...rest } = fields(value, '"group"', ['eventPath', 'index', 'leaf', 'path'])
+  const { placed: leaf, envelope } = placed(rest as Json, '"group"', [PAYLOAD_TYPES.group])
+  return {
+    ...leaf,
+    eventPath: array(eventPath, '"eventPath"', 1, EVENT_PATH_MAX).map((item) => hash(item, 'A hash')),
+    envelope,
+    statement: decodeGroupStatement(envelope.payload),
+  }
 }
 
 function placed(
@@ -119,6 +146,8 @@ export interface ProvenPlace {
   readonly index: number
   readonly size: number
   readonly root: Uint8Array
+  /** The entry's leaf hash. */
+  readonly hash: Uint8Array
   readonly envelope: Envelope
   /** Empty for the ledger's own records. */
   readonly claims: readonly Claim[]
@@ -151,11 +180,12 @@ export async function verifyRecords(
       'The records must name a submitter for a submitted entry, and only then.',
     )
   }
+  const signed = verifyGroup(records, place)
   if (!submitter) return
   verifyPlaced(submitter, "submitter's record", place)
   const { record } = submitter
   if (submitter.ledger !== undefined && submitter.ledger !== origin) throw otherLedger()
-  const [signature, ...others] = envelope.signatures
+  const [signature, ...others] = signed.signatures
   const isOwn = others.length === 0 && signature?.keyid === keyId(record.key)
   if (!isOwn || submitter.index >= firstIndex) {
     throw new ProofError(
@@ -164,7 +194,32 @@ export async function verifyRecords(
     )
   }
   checkPermission(record, claims, origin)
-  await checkSignatures(suite, envelope, [record.key])
+  await checkSignatures(suite, signed, [record.key])
+}
+
+/** Verifies that an event leaf belongs to the group in its records. Returns the envelope that has the entry's signature. */
+function verifyGroup({ group, seal }: Records, place: ProvenPlace): Envelope {
+  const { origin, index, envelope } = place
+  const claimed = groupPlaceOf(envelope)
+  if (!claimed && !group) return envelope
+  if (!claimed || !group)
+    throw new ProofError('wrong-group', 'The records must have a group for an event leaf, and only then.')
+  verifyPlaced(group, 'signature leaf', place)
+  const { ledger, root, size } = group.statement
+  if (ledger !== origin) throw otherLedger()
+  const { first, signature } = groupRange(index, claimed)
+  const isInBlock = first >= seal.seal.firstIndex && signature < seal.index
+  const isSameKey = group.envelope.signatures[0]!.keyid === envelope.signatures[0]!.keyid
+  if (group.index !== signature || !isInBlock || size !== claimed.size || !isSameKey)
+    throw new ProofError('wrong-group', "The signature leaf is not that of the event's group.", { index })
+  try {
+    verifyInclusion({ index: claimed.position, size, leafHash: place.hash, path: group.eventPath, root })
+  } catch (cause) {
+    if (!(cause instanceof ProofError)) throw cause
+    const message = 'The event is not among those that the signature of its group covers.'
+    throw new ProofError('wrong-group', message, { index }, { cause })
+  }
+  return group.envelope
 }
 
 function verifyPlaced({ index, leaf, path }: PlacedLeaf, what: string, { size, root }: ProvenPlace): void {

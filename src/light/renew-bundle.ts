@@ -44,6 +44,7 @@ export async function renewBundle(bundle: Bundle, certificate: string, tiles: Ti
     ...(records && {
       records: encodeRecords({
         genesis: await renew(records.genesis),
+        ...(records.group && { group: { ...records.group, ...(await renew(records.group)) } }),
         seal: await renew(records.seal),
         ...(records.submitter && { submitter: await renew(records.submitter) }),
       }),

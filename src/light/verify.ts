@@ -5,6 +5,7 @@ import { equalBytes, toHex } from '../bytes.ts'
 import type { PublicKey, SignatureSuite } from '../crypto/suite.ts'
 import { errorCode, errorMessage, FormatError, ProofError, RefusedError } from '../errors.ts'
 import { formatInstant } from '../json.ts'
+import { groupPlaceOf } from '../ledger/dsse.ts'
 import type { Claim } from '../ledger/event.ts'
 import type { Member } from '../ledger/member.ts'
 import { CLOCK_SKEWS_MAX, VERIFIER_SKEW_MS } from '../limits.ts'
@@ -75,9 +76,11 @@ export interface Proven {
   readonly keyids: readonly string[]
   /** The entry's claims, one for each event or subject. Empty for the ledger's own records. */
   readonly claims: readonly Claim[]
+  /** For an event leaf: its position, from 0, among the `size` events that share one signature. */
+  readonly group?: { readonly position: number; readonly size: number }
   /**
    * `verified` with the submitter's record or with one of `keys`; `not-checked` without both; `unknown-key` if none
-   * of `keys` signed the leaf.
+   * of `keys` signed the leaf. The signature of an event leaf is in the records, and is `not-checked` without them.
    */
   readonly entrySignature: EntrySignature
   /** The number of membership changes that the given policy included; absent if the policy does not say. */
@@ -339,7 +342,7 @@ export async function verifyLeaf(
   verifyInclusion({ ...tree, index, leafHash: hash, path })
   enter('records')
   const leaf = readLeaf(entry)
-  if (records) await verifyRecords(suite, records, { ...tree, ...leaf, index })
+  if (records) await verifyRecords(suite, records, { ...tree, ...leaf, index, hash })
   return { ...leaf, hash }
 }
 
@@ -352,11 +355,14 @@ export async function provenLeaf(
   { keys, requireKnownKey }: VerifyOptions,
 ): Promise<Omit<Proven, 'cosigners' | 'misdated' | 'recordedBy' | 'changes'>> {
   const keyids = envelope.signatures.map(({ keyid }) => keyid)
-  const byKeys = keys ? await checkSignatures(suite, envelope, keys) : 'not-checked'
+  const inGroup = groupPlaceOf(envelope)
+  const signed = inGroup ? records?.group?.envelope : envelope
+  const byKeys = keys && signed ? await checkSignatures(suite, signed, keys) : 'not-checked'
   if (requireKnownKey && byKeys !== 'verified') {
-    throw new RefusedError('unknown-key', 'None of the keys that are known here signed the entry.', {
-      keyids,
-    })
+    const message = signed
+      ? 'None of the keys that are known here signed the entry.'
+      : 'The signature of this event is in the records, which the proof lacks. Ask for the whole proof.'
+    throw new RefusedError('unknown-key', message, { keyids })
   }
   return {
     origin,
@@ -368,6 +374,7 @@ export async function provenLeaf(
     payloadType: envelope.payloadType,
     keyids,
     claims,
+    ...(inGroup && { group: { position: inGroup.position, size: inGroup.size } }),
     entrySignature: records?.submitter ? 'verified' : byKeys,
   }
 }

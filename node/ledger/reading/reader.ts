@@ -4,11 +4,12 @@ import { fromHex, fromUtf8, toBase64, toHex } from '../../../src/bytes.ts'
 import { invariant } from '../../../src/errors.ts'
 import { formatInstant } from '../../../src/json.ts'
 import { decodeBlock } from '../../../src/ledger/block.ts'
-import { decodeEnvelope } from '../../../src/ledger/dsse.ts'
+import { decodeEnvelope, type Envelope, type GroupPlace, groupPlaceOf } from '../../../src/ledger/dsse.ts'
+import { groupPath, groupRange } from '../../../src/ledger/group.ts'
 import { decodeMember, type Submitter } from '../../../src/ledger/member.ts'
 import { PAYLOAD_TYPES, SUBMITTED } from '../../../src/ledger/payload-types.ts'
 import { encodePruningProof } from '../../../src/light/pruning-proof.ts'
-import { type PlacedLeaf, printRecords } from '../../../src/light/records.ts'
+import { type GroupRecord, type PlacedLeaf, printRecords } from '../../../src/light/records.ts'
 import { encodePolicyUpdates, type PolicyUpdate, readPolicyUpdate } from '../../../src/light/updates.ts'
 import { HASH_BYTES, POLICY_UPDATES_MAX } from '../../../src/limits.ts'
 import { encodeEntryBundle, TILE_WIDTH, type TileId, tileWidth } from '../../../src/merkle/tiles.ts'
@@ -201,21 +202,43 @@ export class LedgerReader {
       return { index: at, leaf, path }
     }
     const [entry, first, seal] = await Promise.all([placed(index), placed(0), placed(block.size - 1)])
-    const submitter = await this.#submitterRecord(entry.leaf, index)
-    const record = submitter === undefined ? {} : { submitter: await placed(submitter) }
+    const envelope = decodeEnvelope(entry.leaf)
+    const inGroup = groupPlaceOf(envelope)
+    const [submitter, group] = await Promise.all([
+      this.#submitterRecord(envelope, index).then((at) => (at === undefined ? undefined : placed(at))),
+      inGroup && this.#groupRecord(index, inGroup, placed),
+    ])
     return {
       id,
       entry: fromUtf8(entry.leaf),
       proof: printTlogProof({ index, path: entry.path, checkpoint: checkpoint! }),
-      records: printRecords({ genesis: first, seal, ...record }),
+      records: printRecords({
+        genesis: first,
+        seal,
+        ...(group && { group }),
+        ...(submitter && { submitter }),
+      }),
       policy: this.#policyAt(size),
     }
   }
 
+  /** Reads no other event of the group: the tree has their hashes, also of those that are pruned. */
+  async #groupRecord(
+    index: number,
+    place: GroupPlace,
+    placed: (index: number) => Promise<PlacedLeaf>,
+  ): Promise<GroupRecord> {
+    const { first, signature } = groupRange(index, place)
+    const [leaf, hashes] = await Promise.all([
+      placed(signature),
+      this.#store.tree.leafHashes(first, place.size),
+    ])
+    return { ...leaf, eventPath: groupPath(hashes, place.position) }
+  }
+
   /** The index of the leaf that admitted the submitter of entry `index`; undefined for the ledger's own records. */
-  async #submitterRecord(entry: Uint8Array, index: number): Promise<number | undefined> {
+  async #submitterRecord({ payloadType, signatures }: Envelope, index: number): Promise<number | undefined> {
     const { members, genesis } = this.#store
-    const { payloadType, signatures } = decodeEnvelope(entry)
     if (!SUBMITTED.includes(payloadType)) return undefined
     const submitter = members.at(index + 1).submitterByKeyId.get(signatures[0]!.keyid)
     invariant(submitter, 'The submitter of a recorded entry is not a member.', { index })

@@ -109,6 +109,13 @@ export class TreeStore {
     return tile
   }
 
+  /** The hashes of `count` leaves from `first` on, pruned or not. */
+  async leafHashes(first: number, count: number): Promise<Uint8Array[]> {
+    const leaves = Array.from({ length: count }, (_, i) => ({ level: 0, index: first + i }))
+    const [hashes] = await this.#read([leaves], this.#edge)
+    return hashes!
+  }
+
   /** The root of the tree's first `size` leaves. */
   async root(size: number): Promise<Uint8Array> {
     const [root] = await this.#path([rootNodes(size)])
