@@ -14,8 +14,13 @@ import {
   readProofFiles,
   SET_FILE,
 } from '../../src/light/handed-proof.ts'
-import { decodeProofSet, encodeProofSet } from '../../src/light/proof-set.ts'
-import { encodeRecords, type PlacedLeaf, type RecordLeaves } from '../../src/light/records.ts'
+import { decodeProofSet, type EventPaths, encodeProofSet } from '../../src/light/proof-set.ts'
+import {
+  encodeRecords,
+  leavesOfRecords,
+  type PlacedLeaf,
+  type RecordLeaves,
+} from '../../src/light/records.ts'
 import { MORE_UPDATE_FILES } from '../../src/light/update-files.ts'
 import { NO_POLICY, readWithoutPolicy } from '../../src/light/verify-saved.ts'
 import { leafHash } from '../../src/merkle/hash.ts'
@@ -41,6 +46,8 @@ interface OldProof {
   readonly origin: string
   readonly entries: readonly number[]
   readonly leaves: ReadonlyMap<number, Uint8Array>
+  /** Those of a proof set. They do not depend on the certificate. */
+  readonly eventPaths?: EventPaths
   /** Present if the proof is written as a bundle. */
   readonly single?: { readonly records: RecordLeaves | undefined }
   readonly kept: ProofFiles
@@ -52,7 +59,7 @@ export async function renewProof(
   files: ProofFiles,
   onProgress: (share: number, entries: number) => void,
 ): Promise<Renewed> {
-  const { origin, entries, leaves, single, kept } = readOld(files)
+  const { origin, entries, leaves, eventPaths, single, kept } = readOld(files)
   const { note } = readReply(await ask(node, 'checkpoint.get'), certifiedBy)
   const tree = certifiedTree(note)
   if (tree.origin !== origin)
@@ -68,7 +75,7 @@ export async function renewProof(
   const ids = entries.map((index) => toHex(leafHash(leaves.get(index)!)))
   const renewed = single
     ? bundleFiles(note, entries[0]!, single.records, placed)
-    : { [SET_FILE]: encodeProofSet(note, entries, [...placed.values()]) }
+    : { [SET_FILE]: encodeProofSet(note, entries, [...placed.values()], eventPaths) }
   return { files: { ...renewed, ...kept }, ids, certificate: note }
 }
 
@@ -85,18 +92,11 @@ function readOld(files: ProofFiles): OldProof {
     // A further file may refer to the set.
     if (set && (set.entries.length > 1 || Object.keys(kept).some((name) => name !== ANCHORS_FILE))) {
       const leaves = new Map([...set.leaves].map(([index, { bytes }]) => [index, bytes]))
-      return { origin, entries: set.entries, leaves, kept }
+      return { origin, entries: set.entries, leaves, eventPaths: set.eventPaths, kept }
     }
     const { proof, records } = readWithoutPolicy(bundle!)
-    const all = [
-      { index: proof.index, leaf: bundle!.entry },
-      records?.genesis,
-      records?.seal,
-      records?.submitter,
-    ]
-    const leaves = new Map(
-      all.toReversed().flatMap((each) => (each ? [[each.index, each.leaf] as const] : [])),
-    )
+    const all = [{ index: proof.index, leaf: bundle!.entry }, ...(records ? leavesOfRecords(records) : [])]
+    const leaves = new Map(all.toReversed().map(({ index, leaf }) => [index, leaf]))
     return { origin, entries: [proof.index], leaves, single: { records }, kept }
   } catch (cause) {
     if (!isSendersFault(cause)) throw cause
@@ -145,6 +145,7 @@ function bundleFiles(
     ...(records && {
       [BUNDLE_FILES.records]: encodeRecords({
         genesis: moved(records.genesis),
+        ...(records.group && { group: { ...records.group, ...moved(records.group) } }),
         seal: moved(records.seal),
         ...submitter,
       }),

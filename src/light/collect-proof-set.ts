@@ -2,12 +2,14 @@
  * Collects the proofs of many entries from a node: every path leads to the root of one certificate. The node is not
  * trusted: the caller verifies the result.
  */
-import { fromHex, utf8 } from '../bytes.ts'
+import { utf8 } from '../bytes.ts'
 import { FormatError } from '../errors.ts'
-import { array, count, type Json, type JsonObject, object, text } from '../json.ts'
+import { array, count, type Json, type JsonObject, object } from '../json.ts'
 import { encodeEnvelope, envelopeFromJson } from '../ledger/dsse.ts'
 import { SUBMITTED } from '../ledger/payload-types.ts'
-import { HASH_BYTES, PROOF_HASHES_MAX, PROOF_SET_LEAVES_MAX } from '../limits.ts'
+import { hash } from '../ledger/seal.ts'
+import { BLOCK_ENTRIES_MAX, PROOF_HASHES_MAX, PROOF_SET_LEAVES_MAX } from '../limits.ts'
+import { eventPathsIn, groupsAmong, type ShownGroup } from './event-paths.ts'
 import { encodeProofSet } from './proof-set.ts'
 import { decodeRecords, type PlacedLeaf } from './records.ts'
 
@@ -56,11 +58,21 @@ export async function collectProofSet(
   const add = ({ index, leaf }: IndexedLeaf) => leaves.set(index, leaf)
   for (const record of records) add(record)
 
-  const genesis = object(await call('entry.get', { index: 0 }), 'The entry')
-  add({ index: 0, leaf: encodeEnvelope(envelopeFromJson(genesis.entry)) })
-  const heights = [...new Set(entries.map(({ height }) => height))]
-  await inParallel(heights, async (height) => {
-    add(sealOf(await call('block.get', { height })))
+  const heights = new Map(entries.map(({ index, height }) => [index, height]))
+  const blocks = new Map(entries.map(({ height }): [number, ShownGroup[]] => [height, []]))
+  const groups = groupsAmong(entries.map(({ index }) => [index, leaves.get(index)!]))
+  for (const group of groups) blocks.get(heights.get(group.events[0]!)!)!.push(group)
+  const further = [0, ...groups.map(({ signature }) => signature)].filter((index) => !leaves.has(index))
+  checkLeafCount(leaves.size + further.length)
+  await inParallel(further, async (index) => {
+    const { entry } = object(await call('entry.get', { index }), 'The entry')
+    add({ index, leaf: encodeEnvelope(envelopeFromJson(entry)) })
+  })
+  const eventPaths: [number, Uint8Array[]][] = []
+  await inParallel([...blocks], async ([height, inBlock]) => {
+    const block = await call('block.get', { height })
+    add(sealOf(block))
+    for (const group of inBlock) eventPaths.push(...eventPathsIn(group, hashesOf(block, group)))
   })
   const recordOf = async ({ id }: FinalEntry) => {
     const { records: own } = object(await call('entry.prove', { id }), 'The proof')
@@ -68,10 +80,10 @@ export async function collectProofSet(
     if (submitter) add(submitter)
     return submitter?.index
   }
-  for (const group of byKey(entries)) {
-    const [first, last] = await Promise.all([recordOf(group[0]!), recordOf(group.at(-1)!)])
+  for (const ofKey of byKey(entries)) {
+    const [first, last] = await Promise.all([recordOf(ofKey[0]!), recordOf(ofKey.at(-1)!)])
     // The record of a key may have changed in between. Then every entry needs a request for its own.
-    if (first !== last) await inParallel(group.slice(1, -1), recordOf)
+    if (first !== last) await inParallel(ofKey.slice(1, -1), recordOf)
   }
   checkLeafCount(leaves.size)
   const placed: PlacedLeaf[] = []
@@ -84,13 +96,14 @@ export async function collectProofSet(
     note,
     entries.map(({ index }) => index),
     placed,
+    new Map(eventPaths),
   )
 }
 
 /** The path in a response of `proof.inclusion` or `proof.consistency`. Throws FormatError. */
 export function readHashes(response: Json): Uint8Array[] {
-  return array(object(response, 'The proof').hashes, '"hashes"', 0, PROOF_HASHES_MAX).map((hash) =>
-    fromHex(text(hash, 'A hash', 2 * HASH_BYTES), HASH_BYTES),
+  return array(object(response, 'The proof').hashes, '"hashes"', 0, PROOF_HASHES_MAX).map((item) =>
+    hash(item, 'A hash'),
   )
 }
 
@@ -103,14 +116,15 @@ export function checkLeafCount(leaves: number): void {
 
 /** Groups entries by the key that signed them, oldest first, without the ledger's own records. */
 function byKey(entries: readonly FinalEntry[]): FinalEntry[][] {
-  const groups = new Map<string, FinalEntry[]>()
+  const found = new Map<string, FinalEntry[]>()
   for (const entry of entries.toSorted((a, b) => a.index - b.index)) {
     const { payloadType, signatures } = envelopeFromJson(entry.entry)
     if (!SUBMITTED.includes(payloadType)) continue
     const { keyid } = signatures[0]!
-    groups.set(keyid, [...(groups.get(keyid) ?? []), entry])
+    if (!found.has(keyid)) found.set(keyid, [])
+    found.get(keyid)!.push(entry)
   }
-  return [...groups.values()]
+  return [...found.values()]
 }
 
 /** Runs `work` for all items, AT_ONCE at a time. */
@@ -121,6 +135,15 @@ export async function inParallel<T>(items: readonly T[], work: (item: T) => Prom
       for (const item of left) await work(item)
     }),
   )
+}
+
+/** A block lists the hashes of all its leaves, also of those that are pruned or outside the reader's scope. */
+function hashesOf(block: Json, { first, signature }: ShownGroup): Uint8Array[] {
+  const { firstIndex, entries } = object(block, 'The block')
+  const start = count(firstIndex, '"firstIndex"')
+  return array(entries, '"entries"', 0, BLOCK_ENTRIES_MAX)
+    .slice(first - start, signature - start)
+    .map((id) => hash(id, 'An id'))
 }
 
 function sealOf(answer: Json): IndexedLeaf {

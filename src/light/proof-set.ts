@@ -10,7 +10,8 @@ import { keyId } from '../crypto/keys.ts'
 import { FormatError } from '../errors.ts'
 import { array, canonicalJson, count, fields, type Json, parseCanonicalJson } from '../json.ts'
 import { decodeChange } from '../ledger/change.ts'
-import { decodeEnvelope, type Envelope, envelopeToJson, respell } from '../ledger/dsse.ts'
+import { decodeEnvelope, type Envelope, envelopeToJson, groupPlaceOf, respell } from '../ledger/dsse.ts'
+import { groupRange } from '../ledger/group.ts'
 import { decodeMember, type Member, type Submitter } from '../ledger/member.ts'
 import { PAYLOAD_TYPES, SUBMITTED } from '../ledger/payload-types.ts'
 import { decodeSeal, hash } from '../ledger/seal.ts'
@@ -21,7 +22,13 @@ import { parseCheckpoint } from '../notes/checkpoint.ts'
 import { parseNote } from '../notes/note.ts'
 import { parseTlogProof, printTlogProof } from '../notes/tlog-proof.ts'
 import type { Bundle, ChainedBundle } from './bundle.ts'
-import { decodeRecords, encodeRecords, type PlacedLeaf } from './records.ts'
+import {
+  decodeRecords,
+  encodeRecords,
+  eventPathFromJson,
+  leavesOfRecords,
+  type PlacedLeaf,
+} from './records.ts'
 
 /** A set as read. Nothing in it is verified. */
 export interface ProofSet {
@@ -33,8 +40,12 @@ export interface ProofSet {
   readonly entries: readonly number[]
   /** By index: those entries, and the ledger's records about them. */
   readonly leaves: ReadonlyMap<number, SetLeaf>
+  readonly eventPaths: EventPaths
   readonly subtrees: readonly Subtree[]
 }
+
+/** By the index of each event leaf: its inclusion path in the tree of its group. */
+export type EventPaths = ReadonlyMap<number, readonly Uint8Array[]>
 
 interface SetLeaf {
   readonly bytes: Uint8Array
@@ -42,13 +53,15 @@ interface SetLeaf {
 }
 
 /**
- * The bytes of a set. `leaves` holds the entries of `entries` and, for each, genesis, the seal of its block and the
- * record of its submitter, with their paths in the tree of `certificate`. Throws FormatError if one is missing.
+ * The bytes of a set. `leaves` holds the entries of `entries` and, for each, genesis, the seal of its block, the
+ * record of its submitter and the signature leaf of its group, with their paths in the tree of `certificate`.
+ * Throws FormatError if one is missing.
  */
 export function encodeProofSet(
   certificate: string,
   entries: readonly number[],
   leaves: readonly PlacedLeaf[],
+  eventPaths: EventPaths = new Map(),
 ): Uint8Array {
   const { size } = parseCheckpoint(parseNote(certificate).text)
   const placed = [...new Map(leaves.map((leaf) => [leaf.index, leaf])).values()].sort(
@@ -57,7 +70,11 @@ export function encodeProofSet(
   const bytes = canonicalJson({
     certificate,
     entries: [...new Set(entries)].sort((a, b) => a - b),
-    leaves: placed.map(({ index, leaf }) => ({ index, leaf: envelopeToJson(decodeEnvelope(leaf)) })),
+    leaves: placed.map(({ index, leaf }) => ({
+      ...(eventPaths.has(index) && { eventPath: eventPaths.get(index)!.map(toHex) }),
+      index,
+      leaf: envelopeToJson(decodeEnvelope(leaf)),
+    })),
     subtrees: joinPaths(size, placed).map(({ start, end, hash }) => ({ start, end, hash: toHex(hash) })),
   })
   // Making each bundle once throws if a leaf or hash is missing.
@@ -73,9 +90,9 @@ export function proofSetOf({ entry, proof, records }: Bundle): Uint8Array {
   if (!entry || !proof) throw new FormatError('bad-proof', 'The proof lacks its entry or its path.')
   const { index, path, checkpoint } = parseTlogProof(fromUtf8(proof))
   if (!records) throw new FormatError('bad-proof', 'The proof lacks the records of the ledger.')
-  const { genesis, seal, submitter } = decodeRecords(records)
-  const leaves = [{ index, leaf: entry, path }, genesis, seal, ...(submitter ? [submitter] : [])]
-  return encodeProofSet(checkpoint, [index], leaves)
+  const read = decodeRecords(records)
+  const leaves = [{ index, leaf: entry, path }, ...leavesOfRecords(read)]
+  return encodeProofSet(checkpoint, [index], leaves, read.group && new Map([[index, read.group.eventPath]]))
 }
 
 /** Reads what `encodeProofSet` writes and nothing else. Throws FormatError. */
@@ -91,9 +108,14 @@ export function decodeProofSet(bytes: Uint8Array): ProofSet {
     throw new FormatError('bad-field', '"certificate" must be the text of a note.')
   }
   const { size } = parseCheckpoint(parseNote(certificate).text)
+  const eventPaths = new Map<number, Uint8Array[]>()
   const listed = array(found.leaves, '"leaves"', 1, PROOF_SET_LEAVES_MAX).map((item) => {
-    const { index, leaf } = fields(item, 'A leaf', ['index', 'leaf'])
-    return [indexBelow(size, index), respell(leaf as Json)] as const
+    const given = fields(item, 'A leaf', ['index', 'leaf'], ['eventPath'])
+    const [index, leaf] = [indexBelow(size, given.index), respell(given.leaf as Json)]
+    if (groupPlaceOf(leaf.envelope)) eventPaths.set(index, eventPathFromJson(given.eventPath))
+    else if (given.eventPath !== undefined)
+      throw new FormatError('bad-field', 'Only an event leaf has an "eventPath".', { index })
+    return [index, leaf] as const
   })
   checkAscending(
     listed.map(([index]) => index),
@@ -106,7 +128,7 @@ export function decodeProofSet(bytes: Uint8Array): ProofSet {
   checkAscending(entries, '"entries"')
   const missing = entries.find((index) => !leaves.has(index))
   if (missing !== undefined) throw new FormatError('bad-proof', `The proof set lacks the leaf ${missing}.`)
-  return { certificate, size, entries, leaves, subtrees: subtreesFromJson(found.subtrees) }
+  return { certificate, size, entries, leaves, eventPaths, subtrees: subtreesFromJson(found.subtrees) }
 }
 
 /** Each index may be listed once, so that one entry is not counted as several. */
@@ -146,7 +168,7 @@ export function* bundlesOf(
   updates?: Uint8Array,
   moreUpdates?: readonly Uint8Array[],
 ): Generator<ChainedBundle> {
-  const { size, certificate, leaves, subtrees } = set
+  const { size, certificate, leaves, eventPaths, subtrees } = set
   const pathOf = splitPaths(
     size,
     new Map([...leaves].map(([index, { bytes }]) => [index, leafHash(bytes)])),
@@ -161,8 +183,11 @@ export function* bundlesOf(
   for (const index of set.entries) {
     const { leaf, path } = placed(index)
     const record = recordOf(index)?.index
+    const inGroup = groupPlaceOf(leaves.get(index)!.envelope)
+    const signature = inGroup && placed(groupRange(index, inGroup).signature)
     const records = {
       genesis: placed(0),
+      ...(signature && { group: { ...signature, eventPath: eventPaths.get(index)! } }),
       seal: placed(sealOf(index).index),
       ...(record !== undefined && { submitter: placed(record) }),
     }

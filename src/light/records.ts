@@ -107,10 +107,20 @@ function groupFromJson(value: Json): NonNullable<Records['group']> {
   const { placed: leaf, envelope } = placed(rest as Json, '"group"', [PAYLOAD_TYPES.group])
   return {
     ...leaf,
-    eventPath: array(eventPath, '"eventPath"', 1, EVENT_PATH_MAX).map((item) => hash(item, 'A hash')),
+    eventPath: eventPathFromJson(eventPath),
     envelope,
     statement: decodeGroupStatement(envelope.payload),
   }
+}
+
+/** Throws FormatError. */
+export function eventPathFromJson(value: Json | undefined): Uint8Array[] {
+  return array(value, '"eventPath"', 1, EVENT_PATH_MAX).map((item) => hash(item, 'A hash'))
+}
+
+/** The leaves of the records. */
+export function leavesOfRecords({ genesis, group, seal, submitter }: RecordLeaves): PlacedLeaf[] {
+  return [genesis, group, seal, submitter].filter((record) => record !== undefined)
 }
 
 function placed(

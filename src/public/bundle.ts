@@ -7,6 +7,7 @@ export type { Bundle, BundleTexts, ChainedBundle, ReadBundle } from '../light/bu
 export { BUNDLE_BYTES_MAX, BUNDLE_FILES, BUNDLE_PARTS } from '../light/bundle.ts'
 
 const PLACED = having({ index: NUMBER, leaf: BYTES, path: HASHES })
+const GROUP = having({ index: NUMBER, leaf: BYTES, path: HASHES, eventPath: HASHES })
 
 export const makeBundle: typeof bundles.makeBundle = (...given) =>
   bundles.makeBundle(
@@ -15,7 +16,9 @@ export const makeBundle: typeof bundles.makeBundle = (...given) =>
       proof: PROOF,
       policy: POLICY,
       updates: maybe(UPDATE_LIST),
-      records: maybe(having({ genesis: PLACED, seal: PLACED, submitter: maybe(PLACED) })),
+      records: maybe(
+        having({ genesis: PLACED, group: maybe(GROUP), seal: PLACED, submitter: maybe(PLACED) }),
+      ),
     }),
   )
 

@@ -8,6 +8,7 @@ import { memberIn } from '../../../src/light/block-leaves.ts'
 import { BUNDLE_FILES } from '../../../src/light/bundle.ts'
 import { inParallel } from '../../../src/light/collect-proof-set.ts'
 import { COMPLETE_FILE } from '../../../src/light/complete-file.ts'
+import { eventPathsIn, groupsAmong, type ShownGroup } from '../../../src/light/event-paths.ts'
 import { type ProofFiles, SET_FILE } from '../../../src/light/handed-proof.ts'
 import { policySequence } from '../../../src/light/next-policy.ts'
 import { encodeProofSet } from '../../../src/light/proof-set.ts'
@@ -16,6 +17,7 @@ import { type ReadFile, TileSource } from '../../../src/light/tile-source.ts'
 import { encodeUpdateFiles } from '../../../src/light/update-files.ts'
 import { updatesAfter } from '../../../src/light/update-pages.ts'
 import type { PolicyUpdate } from '../../../src/light/updates.ts'
+import { HASH_BYTES } from '../../../src/limits.ts'
 import { leafHash } from '../../../src/merkle/hash.ts'
 import { TILE_WIDTH } from '../../../src/merkle/tiles.ts'
 import { parseCheckpoint } from '../../../src/notes/checkpoint.ts'
@@ -107,6 +109,11 @@ export async function collectEvidence(
   if (complete) for (const [index, leaf] of await withSeal({ index: complete.leaf })) leaves.set(index, leaf)
   const keys = new Set(shown.map(({ leaf }) => decodeEnvelope(leaf).signatures[0]!.keyid))
   for (const [index, leaf, key] of submittersOf(founding, updates)) if (keys.has(key)) leaves.set(index, leaf)
+  const eventPaths: [number, Uint8Array[]][] = []
+  await inParallel(groupsAmong(leaves), async (group) => {
+    leaves.set(group.signature, await leafAt(group.signature))
+    eventPaths.push(...eventPathsIn(group, await hashesOf(source, group, size)))
+  })
   const placed: PlacedLeaf[] = []
   await inParallel([...leaves], async ([index, leaf]) => {
     placed.push({ index, leaf, path: await source.inclusion(index, size) })
@@ -117,13 +124,33 @@ export async function collectEvidence(
     cited: distinct.length,
     entries: new Map(entries.map((index) => [index, toHex(leafHash(leaves.get(index)!))])),
     files: {
-      [SET_FILE]: encodeProofSet(certificate, complete ? [...entries, complete.leaf] : entries, placed),
+      [SET_FILE]: encodeProofSet(
+        certificate,
+        complete ? [...entries, complete.leaf] : entries,
+        placed,
+        new Map(eventPaths),
+      ),
       ...(complete && { [COMPLETE_FILE]: complete.bytes }),
       [BUNDLE_FILES.policy]: utf8(current),
       ...encodeUpdateFiles(later),
     },
   }
   return { evidence, gaps }
+}
+
+/** The hashes of a group's event leaves. */
+async function hashesOf(
+  source: TileSource,
+  { first, signature }: ShownGroup,
+  size: number,
+): Promise<Uint8Array[]> {
+  const hashes: Uint8Array[] = []
+  for (let start = first - (first % TILE_WIDTH); start < signature; start += TILE_WIDTH) {
+    const tile = await source.hashes(0, start / TILE_WIDTH, size)
+    for (let at = Math.max(first - start, 0); at < Math.min(signature - start, TILE_WIDTH); at++)
+      hashes.push(tile.subarray(at * HASH_BYTES, (at + 1) * HASH_BYTES))
+  }
+  return hashes
 }
 
 function fromBundles(source: TileSource, size: number): (index: number) => Promise<Uint8Array> {
