@@ -40,6 +40,8 @@ export interface DispatchOptions {
 
 /** Each takes some tenths of a millisecond. */
 const SUBMISSIONS_PER_TURN = 8
+/** A longer one, such as a group, counts as several. */
+const SUBMISSION_CHARS = 8_192
 
 interface Call {
   /** Absent in a notification. */
@@ -77,7 +79,7 @@ export function createDispatch({
     keepLongIds(value, exact)
     // Submissions come in bursts, and so do their answers: a certificate ends the wait of hundreds of clients.
     const isPaced = Array.isArray(value) ? value.some(isWaitingCall) : isWaitingCall(value)
-    if (isPaced) await pacer.turn()
+    if (isPaced) await pacer.turn(Math.ceil(text.length / SUBMISSION_CHARS))
     const answered = Array.isArray(value)
       ? answerBatch(value, () => exact() as Json[], context)
       : answer(value, exact, context, () => context.admit(1))

@@ -43,7 +43,10 @@ export interface Envelope {
 const KEY_ID = /^[A-Za-z0-9_-]{42}[AEIMQUYcgkosw048]$/
 const SIGNATURE_SIZES = new Set(Object.values(ML_DSA).map((sizes) => sizes.signature))
 const SALT = /^[A-Za-z0-9+/]{21}[AQgw]==$/
-const GROUP_PLACE = /"group":\{"position":(0|[1-9]\d{0,2}),"salt":"([^"]{24})","size":([1-9]\d{0,2})\},/y
+const ENVELOPE_START = '{"payload":"'
+/** What follows the payload of an event leaf. */
+const EVENT_LEAF_TAIL =
+  /","payloadType":"application\/cloudevents\+json","signatures":\[\{"group":\{"position":(0|[1-9]\d{0,2}),"salt":"(.{24})","size":([1-9]\d{0,2})\},"keyid":"(.{43})","sig":""\}\]\}$/y
 const EVENT_LEAF_END = utf8('"sig":""}]}')
 
 /** The `sig` of an event leaf. */
@@ -113,6 +116,8 @@ export function decodeEnvelope(bytes: Uint8Array): Envelope {
     })
   }
   const spelled = fromUtf8(bytes)
+  const eventLeaf = readEventLeaf(spelled)
+  if (eventLeaf) return eventLeaf
   const apart = takeApart(spelled, bytes)
   if (apart) return envelopeFromJson(apart)
   // Finds the exact reason for the error message.
@@ -124,6 +129,27 @@ export function decodeEnvelope(bytes: Uint8Array): Envelope {
     )
   }
   throw new FormatError('json-not-canonical', 'The envelope is not in canonical form (RFC 8785).')
+}
+
+/** The key of the last event leaf, which is known to be valid. Those of a group all have the same. */
+let groupKeyId: string | undefined
+
+/** Reads a canonical event leaf in a third of the time of other envelopes. Returns undefined for any other text. */
+function readEventLeaf(spelled: string): Envelope | undefined {
+  const payloadEnd = spelled.indexOf('"', ENVELOPE_START.length)
+  EVENT_LEAF_TAIL.lastIndex = payloadEnd
+  const found = spelled.startsWith(ENVELOPE_START) && EVENT_LEAF_TAIL.exec(spelled)
+  if (!found || spelled.includes('\\')) return undefined
+  if (found[4] !== groupKeyId) {
+    if (!isKeyId(found[4]!)) return undefined
+    groupKeyId = found[4]
+  }
+  const group = checkedPlace(Number(found[1]), found[2], Number(found[3]))
+  return {
+    payload: fromBase64(spelled.slice(ENVELOPE_START.length, payloadEnd)),
+    payloadType: PAYLOAD_TYPES.event,
+    signatures: [{ group, keyid: groupKeyId!, sig: NO_SIGNATURE }],
+  }
 }
 
 const recent = { payloadType: '', keyid: '' }
@@ -158,28 +184,19 @@ function takeApart(spelled: string, bytes: Uint8Array): Json | undefined {
     if (long() !== recent[name]) recent[name] = fromUtf8(bytes.subarray(start, at))
     return recent[name]
   }
-  const groupPlace = (): GroupPlace | undefined => {
-    GROUP_PLACE.lastIndex = at
-    const found = GROUP_PLACE.exec(spelled)
-    if (!found) return undefined
-    at = GROUP_PLACE.lastIndex
-    return { position: Number(found[1]), salt: found[2]!, size: Number(found[3]) }
-  }
-  if (!skip('{"payload":"')) return undefined
+  if (!skip(ENVELOPE_START)) return undefined
   const payload = long()
   if (!skip('","payloadType":"')) return undefined
   const payloadType = short('payloadType')
   if (!skip('","signatures":[')) return undefined
   const signatures: Json[] = []
   do {
-    if (!skip('{')) return undefined
-    const group = groupPlace()
-    if (!skip('"keyid":"')) return undefined
+    if (!skip('{"keyid":"')) return undefined
     const keyid = short('keyid')
     if (!skip('","sig":"')) return undefined
     const sig = long()
     if (!skip('"}')) return undefined
-    signatures.push(group ? { group, keyid, sig } : { keyid, sig })
+    signatures.push({ keyid, sig })
   } while (skip(','))
   return skip(']}') && at === spelled.length ? { payload, payloadType, signatures } : undefined
 }
@@ -240,7 +257,8 @@ function signatureFromJson(value: Json): EnvelopeSignature {
   if (typeof sig !== 'string') throw new FormatError('bad-field', '"sig" must be a base64 text.')
   if (group !== undefined) {
     if (sig !== '') throw new FormatError('bad-field', 'Beside "group", "sig" must be empty.')
-    return { group: groupPlaceFromJson(group), keyid, sig: NO_SIGNATURE }
+    const { position, salt, size } = fields(group, '"group"', ['position', 'salt', 'size'])
+    return { group: checkedPlace(position, salt, size), keyid, sig: NO_SIGNATURE }
   }
   const bytes = fromBase64(sig)
   if (!SIGNATURE_SIZES.has(bytes.length)) {
@@ -251,12 +269,14 @@ function signatureFromJson(value: Json): EnvelopeSignature {
   return { keyid, sig: bytes }
 }
 
-function groupPlaceFromJson(value: Json): GroupPlace {
-  const found = fields(value, '"group"', ['position', 'salt', 'size'])
-  const { salt } = found
+function checkedPlace(
+  position: Json | undefined,
+  salt: Json | undefined,
+  size: Json | undefined,
+): GroupPlace {
   if (typeof salt !== 'string' || !SALT.test(salt))
     throw new FormatError('bad-field', '"salt" must be 16 bytes in base64.')
-  const place = { position: count(found.position, '"position"'), salt, size: groupSize(found.size) }
+  const place = { position: count(position, '"position"'), salt, size: groupSize(size) }
   if (place.position < place.size) return place
   throw new FormatError('bad-field', '"position" counts from 0, and must be less than "size".')
 }

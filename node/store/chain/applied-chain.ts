@@ -283,11 +283,11 @@ export class AppliedChain {
     // The next call often begins in the block where this one ended.
     if (rewrites === this.#rewrites)
       for (const height of [from.height, to.height]) this.#remember(known.get(height)!)
-    const leaves = heights.flatMap((height) => {
+    return heights.flatMap((height) => {
       const { leaves, facts } = known.get(height)!
-      return leaves.map((leaf) => ({ leaf, facts }))
+      const wanted = leaves.slice(Math.max(0, first - facts.firstIndex), last + 1 - facts.firstIndex)
+      return wanted.map((leaf) => ({ leaf, facts }))
     })
-    return leaves.slice(first - from.firstIndex, last + 1 - from.firstIndex)
   }
 
   #remember(block: RecentBlock): void {
