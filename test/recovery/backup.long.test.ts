@@ -1,6 +1,6 @@
 /** Keeping a ledger: backup, restore and fsck as an operator meets them. */
 import assert from 'node:assert/strict'
-import { cp, readdir, readFile, rm, truncate, writeFile } from 'node:fs/promises'
+import { cp, readdir, readFile, rename, rm, truncate, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { generateSeed, readKeyFile, writeKeyFile } from '../../node/crypto/keyfile.ts'
 import { NOTHING_PRUNED, readState, writeState } from '../../node/features/retention/state-file.ts'
@@ -83,7 +83,7 @@ describe('qat node backup, restore and fsck', function () {
     const dir = await copyOf('restored')
     const refused = await qat(['restore', path('online'), '--dir', dir])
     assert.equal(refused.code, 5)
-    assert.match(refused.stderr, /exists\. Move it away, or use --force/)
+    assert.match(refused.stderr, /exists\. Stop the node if it is running, and add --force/)
     const keys = await keysOf(dir)
     await writeState(dir, { ...NOTHING_PRUNED, next: { 30: 1_000 } })
     const { code, stderr, json } = await qat(['restore', path('online'), '--dir', dir, '--force', '--json'])
@@ -191,6 +191,43 @@ describe('qat node backup, restore and fsck', function () {
     assert.deepEqual([locked.code, locked.errorCode()], [1, 'store-locked'])
     const nothing = await qat(['fsck', path('nowhere'), '--json'])
     assert.deepEqual([nothing.code, nothing.errorCode()], [5, 'folder-missing'])
+  })
+
+  it('says to stop a running node, or to back it up with --rpc', async () => {
+    const dir = cluster.folder('alpha')
+    for (const [args, advice] of [
+      [['backup', '--dir', dir, '--out', path('x')], /give --rpc instead of --dir/],
+      [['fsck', dir], /stop it first/],
+      [['restore', path('online'), '--dir', dir, '--force'], /stop it first/],
+    ] as const) {
+      const { code, stderr } = await qat([...args])
+      assert.equal(code, 1)
+      assert.match(stderr, advice)
+    }
+  })
+
+  it('leads from a lost archive to a repaired store, with steps that work on a stopped node', async () => {
+    const dir = await copyOf('unmounted')
+    // The copy also reads from the address of the original.
+    const archive = join(stopped, 'archive')
+    await rm(join(dir, 'archive'), { recursive: true })
+    await rename(archive, path('away'))
+    try {
+      const backup = await qat(['backup', '--dir', dir, '--out', path('x')])
+      assert.equal(backup.code, 3)
+      assert.match(backup.stderr, /Run "qat node fsck /)
+      assert.match((await qat(['fsck', dir])).stdout, /in the archive .*unmounted.*Before a repair/)
+      const alone = await qat(['fsck', dir, '--repair'])
+      assert.equal(alone.code, 4)
+      assert.match(alone.stderr, /no other node, it needs a backup/)
+      const repair = ['fsck', dir, '--repair', '--rpc', cluster.url('alpha'), '--token']
+      const repaired = await qat([...repair, cluster.token])
+      assert.equal(repaired.code, 0, repaired.stderr)
+      assert.match(repaired.stdout, /Rebuilt/)
+      assert.doesNotMatch(repaired.stdout, /What to do|Before a repair/)
+    } finally {
+      await rename(path('away'), archive)
+    }
   })
 
   it('names damage, ends with 4, and repairs it with the help of a peer', async () => {

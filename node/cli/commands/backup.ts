@@ -2,6 +2,7 @@
 import { access } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Command } from 'commander'
+import type { QatError } from '../../../src/errors.ts'
 import { count, object } from '../../../src/json.ts'
 import { encodeSyncAnswer } from '../../../src/light/sync.ts'
 import { nodeAddress } from '../../client/connection.ts'
@@ -24,6 +25,7 @@ import { type GlobalOptions, rpcUnless, tokenOption } from '../options.ts'
 import { printJson, printText } from '../output.ts'
 import { createProgress } from '../progress.ts'
 import { syncFrom } from '../sync-source.ts'
+import { inUseText, reworded } from '../text/store-advice.ts'
 
 interface Options extends GlobalOptions {
   readonly rpc?: string
@@ -63,7 +65,26 @@ export function addBackupCommand(program: Command): void {
     .requiredOption('--out <file>', 'file to write')
     .option('--force', 'replace the file if it exists')
     .addHelpText('after', EXAMPLES)
-    .action(async (_options, command: Command) => backup(command.optsWithGlobals<Options>()))
+    .action(async (_options, command: Command) => {
+      const options = command.optsWithGlobals<Options>()
+      const { dir } = options
+      await backup(options).catch((error: unknown) => {
+        throw dir === undefined ? error : reworded(error, (each) => adviceFor(dir, each))
+      })
+    })
+}
+
+/** Waiting does not help here, because a stopped node neither repairs nor certifies anything. */
+function adviceFor(dir: string, { code, facts }: QatError): string | undefined {
+  if (code === 'store-locked')
+    return `${inUseText(dir)} To back up a running node, give --rpc instead of --dir.`
+  if (code === 'archive-unavailable' && facts.lost) {
+    return `Block ${facts.height} is missing or corrupt in this node's archive. Run "qat node fsck ${dir}", or back up another node with --rpc.`
+  }
+  if (code === 'store-unusable' && facts.height === 0) {
+    return `The store of ${dir} has no final block to back up. Back up another node with --rpc, or use an earlier backup.`
+  }
+  return undefined
 }
 
 interface Source {

@@ -1,6 +1,7 @@
 /** `qat node fsck`: verifies the store of a stopped node, and repairs it. */
 import { join } from 'node:path'
 import type { Command } from 'commander'
+import type { QatError } from '../../../src/errors.ts'
 import { nodeAddress } from '../../client/connection.ts'
 import { useNativeCode } from '../../crypto/native.ts'
 import { opensslSuite } from '../../crypto/openssl.ts'
@@ -23,6 +24,7 @@ import { printJson, printText } from '../output.ts'
 import { createProgress } from '../progress.ts'
 import { syncFromAny } from '../sync-source.ts'
 import { newKeysText, sameKeysText } from '../text/new-keys.ts'
+import { checkArchiveText, inUseText, reworded } from '../text/store-advice.ts'
 import { upgradeText } from '../text/upgrade.ts'
 
 type Repaired = NonNullable<DirectoryReport['repair']>
@@ -50,7 +52,7 @@ then writes new keys to DIR/next, which an admin must admit. If the node's keys
 are encrypted, set QAT_PASSPHRASE or QAT_PASSPHRASE_FILE.
 
 The exit code is 0 if all is intact or was repaired, 4 if something is corrupt,
-and 1 if the store could not be checked.
+and 1 or 5 if the store could not be checked.
 `
 
 export function addFsckCommand(program: Command): void {
@@ -85,6 +87,7 @@ async function fsck(dir: string, { repair, rpc = [], token, json }: Options): Pr
       progress.end()
       if (!json) process.stderr.write(`qat: ${printable(message)}\n`)
     })
+  const archive = archiveSetting(dir, config)
   const inspector = inspectorThreads(genesis)
   try {
     const task = {
@@ -94,7 +97,7 @@ async function fsck(dir: string, { repair, rpc = [], token, json }: Options): Pr
       suite,
       inspector,
       onProgress,
-      archive: archiveSetting(dir, config),
+      archive,
     }
     const upgraded = repair && (await upgradeBesideStore(dir))
     if (upgraded?.steps.length && !json) printText(`${upgradeText(dir, upgraded)}\n`)
@@ -113,12 +116,22 @@ async function fsck(dir: string, { repair, rpc = [], token, json }: Options): Pr
     await checkOtherFiles({ dir, name: config.name, members: store.members, findings })
     const sound = isStoreIntact && findings.count('feature') + findings.count('setup') === 0
     if (json) printJson({ dir, sound, seconds: Number(seconds.toFixed(3)), ...jsonOf(dir, report, asked) })
-    else printText(textOf(dir, report, seconds, asked))
+    else printText(textOf(dir, report, seconds, asked, archive?.address))
     if (!sound) process.exitCode = EXIT.damaged
+  } catch (error) {
+    throw reworded(error, (each) => adviceFor(dir, rpc.length > 0, each))
   } finally {
     progress.end()
     await inspector.close()
   }
+}
+
+function adviceFor(dir: string, hasPeers: boolean, { code, facts, message }: QatError): string | undefined {
+  if (code === 'store-locked') return inUseText(dir)
+  if (code !== 'store-damaged' || facts.height === undefined) return undefined
+  return hasPeers
+    ? `${message} The nodes of --rpc must accept --token, and let it read all entries.`
+    : `${message} If the ledger has no other node, it needs a backup: see "A store is corrupt" in docs/operations/recovery.md.`
 }
 
 /** The ids of all keys that the node has at present. */
@@ -157,6 +170,7 @@ function textOf(
   { findings, store, repair }: DirectoryReport,
   seconds: number,
   asked: Asked,
+  archive: string | undefined,
 ): string {
   const total = Object.values(findings.counts).reduce((sum, count) => sum + count, 0)
   const facts = factSheet([
@@ -185,9 +199,12 @@ function textOf(
     const lines = [...times].map(([line, count]) => `  - ${line}${count > 1 ? ` (${count} times)` : ''}`)
     const more = findings.count(kind) - kept.length
     if (more > 0) lines.push(`  and ${more} more of this kind`)
+    // A repair has dealt with the store, but not with the files beside it.
+    if (repair && kind !== 'feature' && kind !== 'setup') return lines.join('\n')
     const { means, mend } = MEANINGS[kind]
     return `${lines.join('\n')}\n  What it means: ${means}\n  What to do:    ${mend}`
   })
+  if (archive && !repair && findings.count('block') > 0) sections.push(checkArchiveText(archive))
   return [facts, ...sections, ...(repair ? [repairText(dir, repair, asked)] : [])].join('\n\n')
 }
 

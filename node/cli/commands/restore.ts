@@ -29,6 +29,7 @@ import type { GlobalOptions } from '../options.ts'
 import { printJson, printText, printWarning } from '../output.ts'
 import { createProgress } from '../progress.ts'
 import { newKeysText, sameKeysText } from '../text/new-keys.ts'
+import { inUseText, reworded } from '../text/store-advice.ts'
 import { upgradeText } from '../text/upgrade.ts'
 
 interface Options extends GlobalOptions {
@@ -54,7 +55,7 @@ after that.
 The node keeps its keys with --without, and if too few other validators remain
 to admit new ones, as in a ledger of up to three. It signs again once it has
 caught up and heard from every other validator except those named. If a named
-validator is still running, or another one is Byzantine, the node may
+validator still has its store, or another one is Byzantine, the node may
 equivocate. Give --without no name if all other validators run, but no admin can
 admit new keys.
 
@@ -67,7 +68,7 @@ export function addRestoreCommand(program: Command): void {
     .argument('<file>', 'file from "qat node backup"')
     .description("restore a node's store from a backup")
     .requiredOption('--dir <dir>', 'data directory of the node, which must be stopped')
-    .option('--without [name...]', 'keep the keys, and do not wait for these permanently lost validators')
+    .option('--without [name...]', 'keep the keys, and do not wait for these lost or restored validators')
     .option('--force', 'rename an existing store')
     .addHelpText('after', EXAMPLES)
     .action(async (file: string, _options, command: Command) =>
@@ -82,7 +83,7 @@ async function restore(file: string, { dir, force, json, ...options }: Options):
   useNativeCode()
   const { config, genesis } = await readNodeFolder(dir)
   const folder = join(dir, FILES.store)
-  await refuseStore(folder, force === true)
+  await refuseStore(dir, force === true)
   const keyRing = keyRingOf(dir, passphrase)
   const { inPlace, next } = await keyRing.ids()
   const spent = [...inPlace, ...next]
@@ -146,17 +147,19 @@ function refuseStrangers({ validatorByName }: Membership, without: readonly stri
 }
 
 /** Throws if there is a store, unless `force` is set. Always throws if a running node uses it. */
-async function refuseStore(folder: string, force: boolean): Promise<void> {
+async function refuseStore(dir: string, force: boolean): Promise<void> {
+  const folder = join(dir, FILES.store)
   if (!(await hasStore(folder))) return
   if (!force) {
-    const message = `${folder} exists. Move it away, or use --force to rename it.`
+    const message = `${folder} exists. Stop the node if it is running, and add --force, which keeps that store under another name.`
     throw new OperationError('file', message, { path: folder })
   }
   try {
     const kv = await openLevel(folder, { create: false })
     await kv.close()
   } catch (error) {
-    if (errorCode(error) === 'store-locked') throw error // a damaged store can be renamed
+    // A corrupt store can be renamed.
+    if (errorCode(error) === 'store-locked') throw reworded(error, () => inUseText(dir))
   }
 }
 

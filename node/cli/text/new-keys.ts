@@ -10,6 +10,7 @@ so its old keys must not sign again. New keys are in its directory. Next:
      or on the admin's machine, with a copy of that file:
                                 ${elsewhere}
      ${FURTHER_OPTIONS}
+     Give a token of that node with --token. The second command also needs --policy FILE, unless the policy is pinned.
 The node votes and cosigns again, with the new keys, when that change is final.
 If too few other validators run for that, its "qat status" says what to do.
 ${WITHOUT_ADMINS}`
