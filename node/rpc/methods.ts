@@ -295,7 +295,7 @@ export function ledgerMethods(service: LedgerService): readonly Method[] {
       handle(_, { visitor, scope }) {
         const { account, openReads } = visitor()
         const { name, role } = account ?? {}
-        const { ledger, rules } = service.view().status
+        const { ledger, rules } = service.view().cluster
         return {
           ledger,
           rules,
