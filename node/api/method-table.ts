@@ -652,7 +652,7 @@ export interface Methods {
   /** Proves which entries of a period answer some questions, in pages of epochs. */
   readonly 'entry.complete': {
     readonly params: {
-      /** Each has one or more of source, type, subject, submitter and payloadType, or only file: true or types: true */
+      /** Each has one or more of source, type, subject, subjectName, submitter and payloadType, or only file: true or types: true */
       readonly questions: Readonly<JsonObject[]>
       /** Recorded at this RFC 3339 time or later */
       readonly from: string
@@ -668,6 +668,8 @@ export interface Methods {
       readonly reach?: string
       /** The least `from` that can be proved; absent if epochs start at genesis */
       readonly earliest?: string
+      /** The least `from` for a `subjectName`; absent before protocol version 3 */
+      readonly namesFrom?: string
       /** As in complete.json. They end with the newest epoch if `to` is later than `reach` */
       readonly epochs: JsonObject[]
       /** The records of epochs of this page whose rows were deleted with pruned entries */

@@ -93,8 +93,8 @@ export class CheckedEpochs {
   /** Takes the next block. Returns what is wrong with its epoch leaves. */
   take({ firstIndex, pruned, place: { time }, content }: Inspected): string[] {
     invariant(content, 'The inspector of an audit returns the content of blocks.')
-    const { leaves, epochs } = content
-    this.#cut({ seal: { firstIndex, count: leaves.length, time }, leaves }, pruned > 0)
+    const { leaves, epochs, rules } = content
+    this.#cut({ seal: { firstIndex, count: leaves.length, time }, leaves, rules }, pruned > 0)
     return epochs.flatMap((record) => {
       const problems = [this.#breakBefore(record), this.#difference(record)]
       this.#state = { ...this.#state, last: record }

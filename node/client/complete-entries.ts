@@ -3,7 +3,8 @@ import { errorCode, isSendersFault } from '../../src/errors.ts'
 import { formatInstant } from '../../src/json.ts'
 import { type IndexedLeaf, inParallel } from '../../src/light/collect-proof-set.ts'
 import { beginningOf, type Listed, listComplete } from '../../src/light/complete.ts'
-import type { CompleteFile } from '../../src/light/complete-file.ts'
+import type { CompleteFile, Inquiry } from '../../src/light/complete-file.ts'
+import { showsNames } from '../../src/light/complete-rows.ts'
 import { whyEmpty } from '../../src/light/unanswerable.ts'
 import { PROOF_SET_LEAVES_MAX } from '../../src/limits.ts'
 import type { EntryView } from '../api/results.ts'
@@ -11,6 +12,7 @@ import { WrongAnswer } from '../api/wrong-answer.ts'
 import { OperationError } from '../platform/operation-error.ts'
 import { type Asked, unanswerable } from './complete-asked.ts'
 import { type Call, closeEpoch, type FetchedEpochs, fetchEpochs } from './complete-epochs.ts'
+import { withNearMisses } from './complete-near-misses.ts'
 import { submitterRecord } from './complete-submitter.ts'
 import { entryView, readReply } from './replies.ts'
 
@@ -24,7 +26,7 @@ export interface CompleteEntries {
   readonly file: CompleteFile
   /** The epoch leaf, and the listed entries that are not pruned. */
   readonly entries: readonly EntryView[]
-  /** For an empty list, the record of the submitter in the question. It shows that the list could have had entries. */
+  /** For a question without entries, the record of the submitter in the question. It shows that the list could have had entries. */
   readonly records: readonly IndexedLeaf[]
 }
 
@@ -45,8 +47,11 @@ export async function selectComplete(
   { complete: asked, isListOnly }: CompleteSelection,
   onWait: OnWait,
 ): Promise<CompleteEntries> {
-  const { question } = asked
+  const { questions } = asked
+  const question = questions[0]!
   const nowMs = Date.now()
+  const needsNames = question.subjectName !== undefined
+  if (needsNames) await checkNames(call, asked.from, nowMs)
   const record =
     question.submitter === undefined ? undefined : await submitterRecord(call, question.submitter)
   const until = asked.to !== undefined && asked.to <= nowMs ? asked.to : undefined
@@ -57,16 +62,18 @@ export async function selectComplete(
       'usage',
       `The period has not begun yet: it is ${formatInstant(to)} on the ledger.`,
     )
-  const inquiry = { questions: [question], from, to }
-  const fetched = await fetchEpochs(call, inquiry)
+  const inquiry = { questions, from, to }
+  const fetched = await (needsNames ? epochsWithNames(call, inquiry, onWait) : fetchEpochs(call, inquiry))
   checkCovered(fetched, from)
-  const file = { ...inquiry, epochs: fetched.epochs }
-  const list = listOf(file)
-  const why = list.length === 0 ? whyEmpty(question, to, beginningOf(file)) : undefined
+  const answer = { ...inquiry, epochs: fetched.epochs }
+  const list = listOf(answer)
+  const why = list.length === 0 ? whyEmpty(question, to, beginningOf(answer)) : undefined
   if (why !== undefined) throw unanswerable(why)
   if (fetched.leaf === undefined) throw new WrongAnswer('It names no epoch leaf.')
   const shown = isListOnly ? [] : list
   checkRoom(shown)
+  const file = await withNearMisses(call, answer, list, fetched.namesFrom !== undefined).catch(blameNode)
+  if (file !== answer) listOf(file)
   const get = async (index: number): Promise<EntryView> =>
     readReply(await call('entry.get', { index }), entryView)
   const entries = [await get(fetched.leaf)]
@@ -78,8 +85,36 @@ export async function selectComplete(
       if (errorCode(error) !== 'pruned') throw error
     }
   })
-  const records = record && list.length === 0 ? [record] : []
+  const records = record && (list.length === 0 || questions.length > 1) ? [record] : []
   return { file, entries: entries.sort((a, b) => a.index! - b.index!), records }
+}
+
+/** Refuses before an epoch is ended in vain. Only a refusal rests on the node's word: the proof has its own evidence. */
+async function checkNames(call: Call, from: number, nowMs: number): Promise<void> {
+  // Nodes of earlier releases answer this question, too.
+  const { namesFrom } = await fetchEpochs(call, { questions: [{ subject: '@' }], from: nowMs, to: nowMs + 1 })
+  if (namesFrom === undefined) {
+    const message =
+      'A proof for all versions of a subject needs protocol version 3. Ask for exact subjects, or have the admins turn it on for future events: qat ledger member rules'
+    throw new OperationError('refused', message, { step: 'no-subject-names' })
+  }
+  if (from >= namesFrom) return
+  const since = formatInstant(namesFrom)
+  const message = `All versions of a subject can be proved from ${since} on, when the ledger changed to protocol version 3. Choose a period that begins then or later, and ask for exact subjects before it.`
+  throw new OperationError('not-found', message, { earliest: since })
+}
+
+/** For a period that begins just after the change of version, a node also sends the last epoch without names. */
+async function epochsWithNames(call: Call, inquiry: Inquiry, onWait: OnWait): Promise<FetchedEpochs> {
+  let fetched = await fetchEpochs(call, inquiry)
+  const last = fetched.epochs.at(-1)
+  if (last && !showsNames(last)) {
+    // Only the next record shows that this epoch has no block in the period.
+    const to = last.record.after + 1
+    await close(call, to, onWait)
+    fetched = await fetchEpochs(call, { ...inquiry, to })
+  }
+  return { ...fetched, epochs: fetched.epochs.filter(showsNames) }
 }
 
 async function close(call: Call, until: number | undefined, onWait: OnWait): Promise<number> {
@@ -135,8 +170,12 @@ function listOf(file: CompleteFile): Listed[] {
   try {
     return listComplete(file, last.record)
   } catch (cause) {
-    throw isSendersFault(cause) ? new WrongAnswer(cause.message, { cause }) : cause
+    return blameNode(cause)
   }
+}
+
+function blameNode(cause: unknown): never {
+  throw isSendersFault(cause) ? new WrongAnswer(cause.message, { cause }) : cause
 }
 
 /** Refuses before thousands of entries are fetched in vain. Each block with a shown entry adds its seal. */

@@ -24,6 +24,8 @@ export interface FetchedEpochs {
   readonly isActive: boolean
   /** The least `from` that can be proved; 0 if the epochs start at genesis. */
   readonly earliest: number
+  /** The same for the name of a subject. Undefined before protocol version 3. */
+  readonly namesFrom: number | undefined
   /** The greatest `to` that can be proved now. The epochs end there if the period ends later. */
   readonly reach: number | undefined
   readonly epochs: readonly EpochProof[]
@@ -68,11 +70,12 @@ export async function fetchEpochs(call: Call, inquiry: Inquiry): Promise<Fetched
     }
     pages.push(page)
   }
-  const { isActive, earliest, reach } = pages.at(-1)!
+  const { isActive, earliest, namesFrom, reach } = pages.at(-1)!
   const [epochs, gone] = [pages.flatMap((page) => page.epochs), pages.flatMap((page) => page.gone)]
   return {
     isActive,
     earliest,
+    namesFrom,
     reach,
     epochs,
     gone,
@@ -81,10 +84,11 @@ export async function fetchEpochs(call: Call, inquiry: Inquiry): Promise<Fetched
 }
 
 function pageOf(value: Json): FetchedEpochs & { readonly next: number | undefined } {
-  const { active, earliest, reach, epochs, gone, leaf, next } = object(value, 'The response')
+  const { active, earliest, namesFrom, reach, epochs, gone, leaf, next } = object(value, 'The response')
   return {
     isActive: active === true,
     earliest: earliest === undefined ? 0 : instant(earliest, '"earliest"'),
+    namesFrom: namesFrom === undefined ? undefined : instant(namesFrom, '"namesFrom"'),
     reach: reach === undefined ? undefined : instant(reach, '"reach"'),
     epochs: array(epochs, '"epochs"', 0, INDEX_MAX).map(epochProofFromJson),
     gone: array(gone, '"gone"', 0, INDEX_MAX).map(epochRecordFromJson),

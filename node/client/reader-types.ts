@@ -140,12 +140,14 @@ export interface WatchFilter extends Filter {
   readonly since?: number | undefined
 }
 
-/** Selects the entries that meet all conditions. It needs at least one of `source`, `type`, `subject` and `submitter`. */
+/** Selects the entries that meet all conditions. It needs at least one of `source`, `type`, `kind`, `subject` and `submitter`. */
 export interface CompleteQuestion {
   /** Patterns, in which `*` stands for any text. */
   readonly source?: string | undefined
   readonly type?: string | undefined
-  /** The exact subject. */
+  /** In place of `type`: `deployment` stands for the types of deployments from all connectors. */
+  readonly kind?: string | undefined
+  /** The exact subject, or `NAME@*` for all its versions. */
   readonly subject?: string | undefined
   /** The name of the member that has signed the entry. */
   readonly submitter?: string | undefined
@@ -159,6 +161,8 @@ export interface CompleteQuestion {
 export interface CompleteList {
   /** The sender chose these, and the period. An entry is listed if it answers one of them. */
   readonly questions: readonly Question[]
+  /** Set if the questions are exactly those for the types of this kind. */
+  readonly kind?: string
   readonly from: string
   readonly to: string
   /** All such entries of the period. */

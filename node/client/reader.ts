@@ -65,6 +65,7 @@ const BLOCKS = is(
 )
 const COMPLETE = searchOf({
   ...FILTER,
+  kind: optional(STRING),
   submitter: optional(STRING),
   from: TIME,
   to: TIME,

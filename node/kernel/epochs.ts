@@ -14,6 +14,8 @@ export interface EpochLeaves {
   readonly isActive: boolean
   /** Undefined until the first block of epoch 0 is final. */
   start(): Promise<EpochStart | undefined>
+  /** From this time on, epochs have the names of subjects. Undefined before protocol version 3. */
+  namesFrom(): Promise<number | undefined>
   recorded(number: number): Promise<RecordedEpoch | undefined>
   newest(): Promise<RecordedEpoch | undefined>
   /** The first epoch that has `test`, which must hold for all later ones too. */

@@ -1,5 +1,5 @@
 /** The rows of an epoch: which keys a leaf has, and the Merkle tree over the sorted rows (FORMATS.md, "Epochs"). */
-import { concat, toHex, utf8 } from '../bytes.ts'
+import { concat, fromUtf8, toHex, utf8 } from '../bytes.ts'
 import { sha256 } from '../crypto/hash.ts'
 import { FormatError } from '../errors.ts'
 import { ATTRIBUTE_BYTES_MAX } from '../limits.ts'
@@ -9,9 +9,22 @@ import type { Claim } from './event.ts'
 import { PAYLOAD_TYPES, WITH_EVENTS } from './payload-types.ts'
 
 /** The first byte of a key. */
-export const KEY_KINDS = { source: 1, type: 2, subject: 3, submitter: 4, payloadType: 5, file: 6 } as const
+export const KEY_KINDS = {
+  source: 1,
+  type: 2,
+  subject: 3,
+  submitter: 4,
+  payloadType: 5,
+  file: 6,
+  hasNames: 7,
+  subjectName: 8,
+} as const
 export const ROW_KEY_BYTES_MAX = 2 + 2 * ATTRIBUTE_BYTES_MAX
 export const POSTING_BYTES = 10
+/** The row with this key states that the epoch has the names of all its subjects. */
+export const HAS_NAMES_KEY: Uint8Array = Uint8Array.of(KEY_KINDS.hasNames)
+/** So many `@` of a subject end a name, which bounds the rows that one event can cause. */
+export const SUBJECT_NAMES_MAX = 4
 
 /** The leaves of the admins, which are found by their payload type. */
 export const KEYED_PAYLOAD_TYPES: readonly string[] = [
@@ -52,6 +65,37 @@ export function textKey(kind: number, text: string): Uint8Array {
 
 export function subjectKey(subject: string): Uint8Array {
   return concat(Uint8Array.of(KEY_KINDS.subject), sha256(utf8(subject)))
+}
+
+export function subjectNameKey(name: string): Uint8Array {
+  return concat(Uint8Array.of(KEY_KINDS.subjectName), sha256(utf8(name)))
+}
+
+/** `web@1.2@eu` has the names `web` and `web@1.2`, so that a name finds what a search for `NAME@*` finds. */
+export function subjectNames(subject: string): string[] {
+  const names: string[] = []
+  for (let i = 0, at = subject.indexOf('@'); at >= 0 && i < SUBJECT_NAMES_MAX; i++) {
+    if (at > 0) names.push(subject.slice(0, at))
+    at = subject.indexOf('@', at + 1)
+  }
+  return names
+}
+
+/** Whether the row of this name has all subjects that the pattern `NAME@*` matches. */
+export function isSubjectName(name: string): boolean {
+  return name !== '' && !name.includes('*') && name.split('@').length <= SUBJECT_NAMES_MAX
+}
+
+/** Undefined unless it is a valid key by source or by type. */
+export function pairInKey(key: Uint8Array): { source: string; type: string } | undefined {
+  if (key[0] !== KEY_KINDS.source && key[0] !== KEY_KINDS.type) return undefined
+  try {
+    const texts = fromUtf8(key).slice(1).split('\0')
+    const [source, type] = key[0] === KEY_KINDS.source ? texts : texts.reverse()
+    return texts.length === 2 ? { source: source!, type: type! } : undefined
+  } catch {
+    return undefined
+  }
 }
 
 /** The terminator keeps `ci` from being a prefix of `ci-2`. */

@@ -12,6 +12,7 @@ import { type EpochRecord, epochRecordHash } from './epoch-record.ts'
 import {
   compareKeys,
   encodePostings,
+  HAS_NAMES_KEY,
   KEY_KINDS,
   KEYED_PAYLOAD_TYPES,
   type KeyedLeaf,
@@ -20,8 +21,11 @@ import {
   type Row,
   rowHash,
   subjectKey,
+  subjectNameKey,
+  subjectNames,
   textKey,
 } from './epoch-rows.ts'
+import { GROUP_RULES } from './rules.ts'
 import type { Seal } from './seal.ts'
 
 /** An event of this type asks for the open epoch to end before the event's block. */
@@ -40,6 +44,8 @@ export interface EpochBlock {
   readonly seal: Pick<Seal, 'firstIndex' | 'count' | 'time'>
   /** All leaves before the seal, none of them pruned. */
   readonly leaves: readonly KeyedLeaf[]
+  /** The protocol version by which the block was judged. Audits that earlier releases saved lack it. */
+  readonly rules?: number
 }
 
 /** What the record of an epoch takes from the chain before it. */
@@ -82,9 +88,12 @@ export class OpenEpoch {
   #latest = 0
   #claims = 0
   #keyBytes = 0
+  /** The same for all its blocks, because an epoch ends where this changes. */
+  #hasNames = false
   /** By source, then by type. The keys by source and by type share these postings. */
   readonly #pairs = new Map<string, Map<string, Postings>>()
   readonly #subjects = new Map<string, Postings>()
+  readonly #subjectNames = new Map<string, Postings>()
   readonly #submitters = new Map<string, Postings>()
   readonly #payloadTypes = new Map<string, Postings>()
   /** It has one row at most, under the empty name. */
@@ -106,10 +115,11 @@ export class OpenEpoch {
     return isPrompt || this.#opened === undefined ? 0 : this.#opened + LATER_EPOCH_MS
   }
 
-  endsBefore({ seal: { time }, leaves }: EpochBlock): boolean {
+  endsBefore({ seal: { time }, leaves, rules }: EpochBlock): boolean {
     if (this.#opened === undefined) return false
     return (
       utcDay(time) > utcDay(this.#opened) ||
+      hasNames(rules) !== this.#hasNames ||
       this.#claims >= EPOCH_LIMITS.claims ||
       this.#end - this.start.first >= EPOCH_LIMITS.leaves ||
       this.#keyBytes >= EPOCH_LIMITS.keyBytes ||
@@ -117,12 +127,16 @@ export class OpenEpoch {
     )
   }
 
-  add({ seal, leaves }: EpochBlock): void {
+  add({ seal, leaves, rules }: EpochBlock): void {
     invariant(
       seal.firstIndex === this.#end && seal.count === leaves.length,
       'An epoch takes whole blocks in order.',
       { expected: this.#end, firstIndex: seal.firstIndex },
     )
+    if (this.#opened === undefined && hasNames(rules)) {
+      this.#hasNames = true
+      this.#keyBytes += HAS_NAMES_KEY.length
+    }
     this.#opened ??= seal.time
     this.#latest = seal.time
     for (const [place, leaf] of leaves.entries()) {
@@ -150,6 +164,10 @@ export class OpenEpoch {
       }
       if (post(types, type, 1)) this.#keyBytes += 2 * (2 + utf8(source).length + utf8(type).length)
       if (post(this.#subjects, subject, 1)) this.#keyBytes += 1 + HASH_BYTES
+      if (this.#hasNames) {
+        for (const name of subjectNames(subject))
+          if (post(this.#subjectNames, name, 1)) this.#keyBytes += 1 + HASH_BYTES
+      }
       if (hasFile && post(this.#files, '', 1)) this.#keyBytes += 1
     }
     const { submitter, payloadType } = leaf
@@ -172,7 +190,7 @@ export class OpenEpoch {
     // Most keys are hashes, so their first two bytes spread them over buckets that sort quickly.
     const buckets = new Map<number, Row[]>()
     for (const row of this.#rows()) {
-      const head = 256 * row.key[0]! + row.key[1]!
+      const head = 256 * row.key[0]! + (row.key[1] ?? 0)
       const bucket = buckets.get(head)
       if (bucket) bucket.push(row)
       else buckets.set(head, [row])
@@ -221,7 +239,15 @@ export class OpenEpoch {
     for (const numbers of this.#files.values()) {
       yield { key: Uint8Array.of(KEY_KINDS.file), postings: encodePostings(numbers) }
     }
+    if (this.#hasNames) yield { key: HAS_NAMES_KEY, postings: encodePostings([0, 0, 0]) }
+    for (const [name, numbers] of this.#subjectNames) {
+      yield { key: subjectNameKey(name), postings: encodePostings(numbers) }
+    }
   }
+}
+
+function hasNames(rules: number | undefined): boolean {
+  return rules !== undefined && rules >= GROUP_RULES
 }
 
 function isRequest(leaf: KeyedLeaf): boolean {

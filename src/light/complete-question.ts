@@ -1,14 +1,17 @@
 /** The questions that a proof of completeness answers, and the rows of an epoch that each of them needs. */
-import { fromUtf8 } from '../bytes.ts'
 import { FormatError } from '../errors.ts'
 import { fields, isObject, type Json, oneOf, text } from '../json.ts'
 import {
+  isSubjectName,
   KEY_KINDS,
   KEYED_PAYLOAD_TYPES,
   type KeyedLeaf,
   keyedClaims,
   nameKey,
+  pairInKey,
+  SUBJECT_NAMES_MAX,
   subjectKey,
+  subjectNameKey,
   textKey,
 } from '../ledger/epoch-rows.ts'
 import { MEMBER_NAME_BYTES_MAX } from '../ledger/names.ts'
@@ -22,6 +25,8 @@ export type Question = {
   readonly type?: string
   /** Exact texts. */
   readonly subject?: string
+  /** All subjects that begin with this text and `@`. Only epochs of protocol version 3 or later answer this. */
+  readonly subjectName?: string
   /** A member's name, whichever keys it has had. */
   readonly submitter?: string
   /** Of the admins' leaves: member records, membership changes or decisions. */
@@ -32,7 +37,14 @@ export type Question = {
   readonly types?: true
 }
 
-export const QUESTION_FIELDS = ['source', 'type', 'subject', 'submitter', 'payloadType'] as const
+export const QUESTION_FIELDS = [
+  'source',
+  'type',
+  'subject',
+  'subjectName',
+  'submitter',
+  'payloadType',
+] as const
 export const QUESTIONS_MAX = 256
 
 /** Throws FormatError. */
@@ -46,6 +58,10 @@ export function questionFromJson(value: Json | undefined): Question {
     name === 'payloadType'
       ? oneOf(given[name], '"payloadType"', KEYED_PAYLOAD_TYPES)
       : text(given[name], `"${name}"`, name === 'submitter' ? MEMBER_NAME_BYTES_MAX : ATTRIBUTE_BYTES_MAX)
+  if (names.includes('subjectName') && !isSubjectName(read('subjectName'))) {
+    const message = `The name of a subject must have no "*", and at most ${SUBJECT_NAMES_MAX - 1} "@".`
+    throw new FormatError('bad-field', message)
+  }
   return Object.fromEntries(names.map((name) => [name, read(name)]))
 }
 
@@ -55,8 +71,10 @@ export function queryFromJson(value: Json | undefined): Question {
   return isOnly('file') ? { file: true } : isOnly('types') ? { types: true } : questionFromJson(value)
 }
 
-export function sameQuestion(a: Question, b: Question): boolean {
-  return QUESTION_FIELDS.every((name) => a[name] === b[name])
+/** In any order. The `expected` ones differ from each other. */
+export function sameQuestions(expected: readonly Question[], given: readonly Question[]): boolean {
+  const isGiven = (a: Question) => given.some((b) => QUESTION_FIELDS.every((name) => a[name] === b[name]))
+  return expected.length === given.length && expected.every(isGiven)
 }
 
 /** Whether one event meets the question's conditions on source, type and subject. */
@@ -64,7 +82,8 @@ export function claimMatches(question: Question, claim: KeyedLeaf['claims'][numb
   return (
     matches(question.source ?? '*', claim.source) &&
     matches(question.type ?? '*', claim.type) &&
-    (question.subject === undefined || question.subject === claim.subject)
+    (question.subject === undefined || question.subject === claim.subject) &&
+    (question.subjectName === undefined || claim.subject.startsWith(`${question.subjectName}@`))
   )
 }
 
@@ -87,6 +106,8 @@ export interface Lookup {
   readonly accepts: (key: Uint8Array) => boolean
   /** The rows between two keys that pass it may be left out. */
   readonly skipsBetween?: (one: Uint8Array, other: Uint8Array) => boolean
+  /** A missing row means nothing unless the epoch shows that it has the names of subjects. */
+  readonly needsNames?: boolean
   /** The sum of the counts that a leaf has in the accepted rows. */
   readonly countIn: (leaf: KeyedLeaf) => number
 }
@@ -95,17 +116,20 @@ export function lookupsOf({
   source,
   type,
   subject,
+  subjectName,
   submitter,
   payloadType,
   file,
   types,
 }: Question): Lookup[] {
   const lookups: Lookup[] = []
-  const exact = (prefix: Uint8Array, countIn: Lookup['countIn']): void => {
-    lookups.push({ prefix, accepts: (key) => key.length === prefix.length, countIn })
+  const exact = (prefix: Uint8Array, countIn: Lookup['countIn'], needsNames = false): void => {
+    lookups.push({ prefix, accepts: (key) => key.length === prefix.length, countIn, needsNames })
   }
   if (source !== undefined || type !== undefined) lookups.push(pairLookup(source ?? '*', type ?? '*'))
   if (subject !== undefined) exact(subjectKey(subject), (leaf) => countMatching({ subject }, leaf))
+  if (subjectName !== undefined)
+    exact(subjectNameKey(subjectName), (leaf) => countMatching({ subjectName }, leaf), true)
   if (submitter !== undefined) {
     exact(nameKey(KEY_KINDS.submitter, submitter), (leaf) =>
       leaf.submitter === submitter ? keyedClaims(leaf).length : 0,
@@ -137,15 +161,12 @@ function isSameType(one: Uint8Array, other: Uint8Array): boolean {
 function pairLookup(source: string, type: string): Lookup {
   const bySource = pairPrefix(KEY_KINDS.source, source, type)
   const byType = pairPrefix(KEY_KINDS.type, type, source)
-  const [prefix, outer, inner] =
-    byType.length > bySource.length ? [byType, type, source] : [bySource, source, type]
   return {
-    prefix,
+    prefix: byType.length > bySource.length ? byType : bySource,
     accepts(key) {
-      const [first, second, ...more] = fromUtf8(key.subarray(1)).split('\0')
-      if (second === undefined || more.length > 0)
-        throw new FormatError('bad-field', 'A row has an invalid key.')
-      return matches(outer, first!) && matches(inner, second)
+      const pair = pairInKey(key)
+      if (!pair) throw new FormatError('bad-field', 'A row has an invalid key.')
+      return matches(source, pair.source) && matches(type, pair.type)
     },
     countIn: (leaf) => countMatching({ source, type }, leaf),
   }

@@ -3,7 +3,7 @@ import { toHex } from '../bytes.ts'
 import { sha256 } from '../crypto/hash.ts'
 import { ProofError } from '../errors.ts'
 import type { EpochRecord } from '../ledger/epoch-record.ts'
-import { compareKeys, type Row, type RowSource, rowHash } from '../ledger/epoch-rows.ts'
+import { compareKeys, HAS_NAMES_KEY, type Row, type RowSource, rowHash } from '../ledger/epoch-rows.ts'
 import { splitPoint } from '../merkle/geometry.ts'
 import { EMPTY_ROOT, nodeHash } from '../merkle/hash.ts'
 import { atOnce } from '../steps.ts'
@@ -32,7 +32,12 @@ export function* proveEpochInSteps(
   let steps = 0
   /** By position: whether a lookup accepts the row. */
   const chosen = new Map<number, boolean>()
-  for (const { prefix, accepts, skipsBetween } of questions.flatMap(lookupsOf)) {
+  const lookups = questions.flatMap(lookupsOf)
+  if (lookups.some(({ needsNames }) => needsNames)) {
+    const [start, end] = prefixRange(size, (at) => source.keyAt(at), HAS_NAMES_KEY)
+    if (start < end) chosen.set(start, false)
+  }
+  for (const { prefix, accepts, skipsBetween } of lookups) {
     const [start, end] = prefixRange(size, (at) => source.keyAt(at), prefix)
     for (let at = Math.max(0, start - 1); at < Math.min(size, end + 1); at++) {
       const isSkipped =
@@ -70,6 +75,8 @@ export function rowsWithPrefix(source: RowSource, { prefix }: Lookup): number {
 export function verifyEpoch(epoch: EpochProof, lookups: readonly Lookup[]): Row[][] {
   const { record, rows } = epoch
   atOnce(verifyRootInSteps(epoch))
+  if (lookups.some(({ needsNames }) => needsNames) && !showsNames(epoch))
+    throw incomplete(record, 'does not show that the index has the names of subjects')
   const used = new Set<GivenRow>()
   const accepted = lookups.map(({ prefix, accepts, skipsBetween }) => {
     const [start, end] = prefixRange(rows.length, (i) => rows[i]!.key, prefix)
@@ -92,6 +99,10 @@ export function verifyEpoch(epoch: EpochProof, lookups: readonly Lookup[]): Row[
     throw incomplete(record, 'lists entries that no question asks for')
   }
   return accepted
+}
+
+export function showsNames({ rows }: EpochProof): boolean {
+  return rows.some(({ key }) => compareKeys(key, HAS_NAMES_KEY) === 0)
 }
 
 /** Verifies only that the rows are the epoch's. Throws ProofError. */

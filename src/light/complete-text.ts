@@ -2,6 +2,7 @@
 import { formatInstant } from '../json.ts'
 import { PAYLOAD_TYPES } from '../ledger/payload-types.ts'
 import type { Inquiry } from './complete-file.ts'
+import { kindAsked, kindOfType, type ProvableKind } from './complete-kinds.ts'
 import type { Question } from './complete-question.ts'
 
 const ADMIN_LEAVES: Readonly<Record<string, string>> = {
@@ -11,7 +12,10 @@ const ADMIN_LEAVES: Readonly<Record<string, string>> = {
 }
 
 /** Values are quoted, so that the sender of a proof cannot make one condition look like another, or hide a space. */
-export function describeQuestion({ source, type, subject, submitter, payloadType }: Question): string {
+export function describeQuestion(
+  { source, type, subject, subjectName, submitter, payloadType }: Question,
+  kind?: ProvableKind,
+): string {
   const pattern = (name: string, value: string | undefined): string[] =>
     value === undefined ? [] : [`${name} ${value.includes('*') ? 'matches' : 'is'} ${JSON.stringify(value)}`]
   const exact = (name: string, value: string | undefined): string[] =>
@@ -19,13 +23,45 @@ export function describeQuestion({ source, type, subject, submitter, payloadType
       ? []
       : [`${name} is ${value.includes('*') ? 'literally ' : ''}${JSON.stringify(value)}`]
   const conditions = [
+    ...exact('kind', kind),
     ...pattern('source', source),
     ...pattern('type', type),
     ...exact('subject', subject),
+    ...pattern('subject', subjectName && `${subjectName}@*`),
     ...exact('submitter', submitter),
   ]
   const what = `all ${payloadType === undefined ? 'events' : ADMIN_LEAVES[payloadType]}`
   return conditions.length === 0 ? what : `${what} whose ${conditions.join(' and whose ')}`
+}
+
+/** One text for each question, or one for all questions of a kind. */
+export function describeQuestions(questions: readonly Question[]): string[] {
+  const asked = kindAsked(questions)
+  return asked
+    ? [describeQuestion(asked.conditions, asked.kind)]
+    : questions.map((each) => describeQuestion(each))
+}
+
+/**
+ * What a reader may wrongly take the list to prove. Each text continues "It does not prove". They depend only on the
+ * questions, because a sender can leave out the rows that show a near miss.
+ */
+export function limitsOf(questions: readonly Question[]): string[] {
+  const asked = kindAsked(questions)
+  if (!asked && questions.length > 1) return []
+  const { type, subject, subjectName } = asked?.conditions ?? questions[0]!
+  const kind = kindOfType(type)
+  return [
+    subject !== undefined &&
+      !/.@|\*/.test(subject) &&
+      `anything about versions such as ${JSON.stringify(`${subject}@1.2`)}. The subject ${JSON.stringify(`${subject}@*`)} asks for those.`,
+    subjectName !== undefined &&
+      `anything about the subject ${JSON.stringify(subjectName)} without a version.`,
+    kind &&
+      `anything about ${kind} events of other types. The kind "${kind}" asks for those of all connectors.`,
+    asked &&
+      `that each listed event is a successful ${asked.kind}, or that none was recorded under another type. The list goes by type alone, so it includes failures and progress reports.`,
+  ].filter((text) => typeof text === 'string')
 }
 
 /** Names the last millisecond of the period, as the option --to does. */

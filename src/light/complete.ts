@@ -4,8 +4,9 @@ import { formatInstant } from '../json.ts'
 import { decodeEpochPayload, type EpochRecord, epochRecordHash } from '../ledger/epoch-record.ts'
 import { decodePostings, type Row } from '../ledger/epoch-rows.ts'
 import type { CompleteFile, EpochProof, Inquiry } from './complete-file.ts'
-import { answersIn, lookupsOf } from './complete-question.ts'
+import { answersIn, type Lookup, lookupsOf } from './complete-question.ts'
 import { verifyEpoch } from './complete-rows.ts'
+import { nearMissesIn } from './near-misses.ts'
 import type { Proven } from './verify.ts'
 
 /** An entry of the list. */
@@ -35,6 +36,8 @@ export interface ProvenComplete extends Inquiry {
   readonly began: number | undefined
   /** When the leaf of the last epoch was recorded. Until then, nothing had fixed the list. */
   readonly fixed: number
+  /** Messages about rows of the proof that the questions narrowly miss. */
+  readonly nearMisses: readonly string[]
 }
 
 /** A verified entry of a proof set. */
@@ -90,6 +93,7 @@ export function verifyComplete(file: CompleteFile, leaves: readonly ShownLeaf[])
   return {
     ...{ origin, questions, from, to, list, notShown: [...unseen.keys()], events, otherEvents },
     epochs: [epochs[0]!.record.number, record.number],
+    nearMisses: nearMissesIn(file),
     began: beginningOf(file),
     fixed: anchor.proven.recorded.time,
   }
@@ -102,11 +106,7 @@ export function verifyComplete(file: CompleteFile, leaves: readonly ShownLeaf[])
 export function listComplete(file: CompleteFile, signed: EpochRecord): Listed[] {
   verifyChain(file, signed)
   const lookups = file.questions.map(lookupsOf)
-  return file.epochs.flatMap((epoch) => {
-    const accepted = verifyEpoch(epoch, lookups.flat())
-    const rowsOfQuestions = lookups.map(({ length }) => accepted.splice(0, length))
-    return listEpoch(epoch, rowsOfQuestions, file)
-  })
+  return file.epochs.flatMap((epoch) => listEpoch(epoch, file, lookups))
 }
 
 /** The time of genesis, if the first epoch begins with it. */
@@ -134,11 +134,17 @@ function verifyChain({ epochs, from, to }: CompleteFile, signed: EpochRecord): v
   }
 }
 
-/** @param rowsOfQuestions for each question, and each of its lookups, the accepted rows */
-function listEpoch({ record }: EpochProof, rowsOfQuestions: readonly Row[][][], period: Inquiry): Listed[] {
+/** The part of the list in one epoch. The caller must verify its record. Throws as `listComplete` does. */
+export function listEpoch(
+  epoch: EpochProof,
+  inquiry: Inquiry,
+  lookups: readonly Lookup[][] = inquiry.questions.map(lookupsOf),
+): Listed[] {
+  const accepted = verifyEpoch(epoch, lookups.flat())
+  const rowsOfQuestions = lookups.map(({ length }) => accepted.splice(0, length))
   const list = new Map<number, { index: number; time: number; questions: number[]; counts: number[][] }>()
   for (const [question, rowsOfLookups] of rowsOfQuestions.entries()) {
-    const found = rowsOfLookups.map((rows) => postedIn(record, rows, period))
+    const found = rowsOfLookups.map((rows) => postedIn(epoch.record, rows, inquiry))
     for (const [index, { time }] of found[0]!) {
       if (!found.every((posted) => posted.has(index))) continue
       const listed = list.get(index) ?? { index, time, questions: [], counts: [] }

@@ -17,6 +17,7 @@ export interface ProofWarning {
   readonly code:
     | 'unanswerable'
     | 'unconfirmed-submitter'
+    | 'near-miss'
     | 'late-index'
     | 'time-stamp-not-checked'
     | 'late-time-stamp'
@@ -47,7 +48,7 @@ export function warningsOf(proof: ValidProof): ProofWarning[] {
 }
 
 function listWarnings(
-  { questions, list, to, began, fixed }: ProvenComplete,
+  { questions, list, to, began, fixed, nearMisses }: ProvenComplete,
   files: ProofFiles,
 ): ProofWarning[] {
   const answered = new Set(list.flatMap((listed) => listed.questions))
@@ -67,6 +68,7 @@ function listWarnings(
       byMessage.set(message, 'unconfirmed-submitter')
     } else if (kind !== 'submitter') byMessage.set(whyNoSubmitter(submitter, kind), 'unanswerable')
   }
+  for (const message of nearMisses) byMessage.set(message, 'near-miss')
   if (fixed - to > LATE_MS) {
     const message = `The validators signed the index of this period only at ${formatInstant(fixed)}, ${days(fixed - to)} after its end. Its completeness rests on the quorum of that time.`
     byMessage.set(message, 'late-index')

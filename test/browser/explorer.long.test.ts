@@ -206,6 +206,24 @@ describe('the Explorer', function () {
     assert.equal(verified.complete.events, 1)
   })
 
+  it('saves all deployments of all versions, in a page that shows the kind and its types', async () => {
+    await open('kind:deployment subject:web@*')
+    await page.reload()
+    await hasTotal(3)
+    const [download] = await Promise.all([
+      page.waitForEvent('download'),
+      saveAs(page, 'proof of completeness'),
+    ])
+    const ledger = await connect({ rpc: cluster.url('alpha'), policy: cluster.policy })
+    const complete = { kind: 'deployment', subject: 'web@*' }
+    const verified = await ledger.verify(await readFile(await download.path()), { complete })
+    assert.deepEqual([verified.complete.kind, verified.complete.events], ['deployment', 3])
+    const saved = `${await download.path()}.html`
+    await download.saveAs(saved)
+    await page.goto(`file://${saved}`)
+    assert.match(await page.textContent('#question'), /kind is "deployment".*"web@\*".*deployment_status/s)
+  })
+
   it('fits a phone, in the dark, with its facets behind a button', async () => {
     await page.setViewportSize({ width: 390, height: 844 })
     await page.emulateMedia({ colorScheme: 'dark' })

@@ -62,7 +62,7 @@ describe('the epochs of a new ledger', function () {
 
   it('need no change of the members', async () => {
     const { rules, sequence } = await cluster.call('alpha', 'membership.get')
-    deepEqual([rules, sequence], [2, 0])
+    deepEqual([rules, sequence], [3, 0])
     match((await qat(['status', '--rpc', cluster.url('alpha')])).stdout, /\nEpochs +\d closed, up to \d{4}-/)
   })
 

@@ -40,7 +40,14 @@ describe('questions about an epoch with many sources', () => {
     const ports = {
       clock,
       epochs: {
-        leaves: { isActive: true, start: async () => open.start, newest: recorded, find: recorded, recorded },
+        leaves: {
+          isActive: true,
+          start: async () => open.start,
+          namesFrom: async () => undefined,
+          newest: recorded,
+          find: recorded,
+          recorded,
+        },
       },
       directory: {
         numbers: (kind) => new Set(kind === 'rows' ? [0] : []),
@@ -101,6 +108,7 @@ describe('a question about many epochs', () => {
     const leaves = {
       isActive: true,
       start: async () => undefined,
+      namesFrom: async () => undefined,
       newest: async () => made.at(-1),
       find: async (test) => made.find(({ record }) => test(record)),
       recorded: async (number) => made[number],

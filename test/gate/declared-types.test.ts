@@ -8,6 +8,7 @@ import { DECLARATIONS } from '../../node/sources/declarations.ts'
 import { potentialOf, typePatternsOf } from '../../node/sources/declared-types.ts'
 import { describesFile } from '../../src/ledger/event.ts'
 import { matches } from '../../src/ledger/pattern.ts'
+import { kindOfType, PROVABLE_KINDS } from '../../src/light/complete-kinds.ts'
 
 const NODE = join(import.meta.dirname, '../../node')
 const SENDERS = ['sources/webhooks/connectors', 'sources/collector/kinds']
@@ -77,6 +78,18 @@ describe('the kinds of evidence that a type announces', () => {
     assert.ok(
       readEvidence({ source, type: 'other', subject: 's', data }, DECLARATIONS) && describesFile(data),
     )
+  })
+
+  it('are covered by the types for which a kind stands in a proof of completeness', () => {
+    const all = [...declared, ...declared.map((type) => `com.example.${type}.v1`)]
+    for (const kind of PROVABLE_KINDS) {
+      const ofKind = all.filter((type) => potentialOf({ source, type }).kinds.includes(kind))
+      assert.ok(ofKind.length > 20)
+      assert.deepEqual(
+        ofKind.filter((type) => kindOfType(type) !== kind),
+        [],
+      )
+    }
   })
 
   it('are covered by the patterns with which a gap is proved', () => {

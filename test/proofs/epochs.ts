@@ -23,8 +23,13 @@ export interface Row {
 
 export const pair = (kind: number, first: string, second = '') => bytes(uint(1, kind), first, '\0', second)
 export const subjectKey = (subject: string) => bytes('\x03', sha256(subject))
+export const nameKey = (name: string) => bytes('\x08', sha256(name))
+export const HAS_NAMES = bytes('\x07')
 
-function keysOf(leaf: Buffer): Buffer[] {
+const namesOf = (subject: string) =>
+  [...subject.matchAll(/@/g)].slice(0, 4).flatMap(({ index }) => subject.slice(0, index) || [])
+
+function keysOf(leaf: Buffer, hasNames: boolean): Buffer[] {
   const { payloadType, payload } = JSON.parse(`${leaf}`)
   if ([TYPES.own('member'), TYPES.own('change')].includes(payloadType)) return [pair(5, payloadType)]
   if (![TYPES.event, TYPES.batch].includes(payloadType)) return []
@@ -34,13 +39,24 @@ function keysOf(leaf: Buffer): Buffer[] {
     pair(2, type, source),
     subjectKey(subject),
     pair(4, 'ci'),
+    ...(hasNames ? namesOf(subject).map(nameKey) : []),
   ])
 }
 
 const rowLeaves = (rows: Row[]) => rows.map(({ key, postings }) => bytes(key, sha256(postings)))
 
-/** `falsify` changes the rows and `more` the event before the validators sign the epoch leaf, `leafAt` seconds after genesis. */
-export function epochLedger({ falsify = (_rows: Row[]): unknown => undefined, more = {}, leafAt = 12 } = {}) {
+/**
+ * `falsify` changes the rows and `more` the event before the validators sign the epoch leaf, `leafAt` seconds after genesis.
+ * `subjects` replace those of the six events, and `namesFrom` is the first epoch of protocol version 3.
+ */
+export function epochLedger({
+  falsify = (_rows: Row[]): unknown => undefined,
+  more = {},
+  leafAt = 12,
+  subjects = [] as string[],
+  firstType = 'build',
+  namesFrom = Number.POSITIVE_INFINITY,
+} = {}) {
   const ledger = new Ledger()
   const seconds: number[] = ledger.leaves.map(() => 0)
   const at = (second: number, leaf: Buffer): Place => {
@@ -49,7 +65,7 @@ export function epochLedger({ falsify = (_rows: Row[]): unknown => undefined, mo
   }
   const about = (id: string, subject: string, type: string, source = '/ci/payments') => ({
     id,
-    subject,
+    subject: subjects[Number(id) - 1] ?? subject,
     type,
     source,
   })
@@ -66,7 +82,7 @@ export function epochLedger({ falsify = (_rows: Row[]): unknown => undefined, mo
     about('5', 'db', 'test'),
   ]
   const places = {
-    build: at(2, entry(about('1', 'web', 'build'))),
+    build: at(2, entry(about('1', 'web', firstType))),
     other: at(4, entry(about('2', 'db', 'build', '/ci/shop'))),
     batch: at(6, envelope(TYPES.batch, events.map(event), ci)),
     change: at(8, envelope(TYPES.own('change'), change, keyOf('admin'))),
@@ -79,8 +95,9 @@ export function epochLedger({ falsify = (_rows: Row[]): unknown => undefined, mo
   for (const [number, first] of bounds.slice(0, -1).entries()) {
     const end = bounds[number + 1]!
     const postings = new Map<string, Buffer>()
+    if (number >= namesFrom) postings.set(hex(HAS_NAMES), Buffer.alloc(10))
     for (let index = first; index < end; index++) {
-      const keys = keysOf(ledger.leaves[index]!).map(hex)
+      const keys = keysOf(ledger.leaves[index]!, number >= namesFrom).map(hex)
       const place = bytes(uint(4, index - first), uint(4, 1_000 * (seconds[index]! - seconds[first]!)))
       for (const key of new Set(keys))
         postings.set(
@@ -129,6 +146,7 @@ export function epochLedger({ falsify = (_rows: Row[]): unknown => undefined, mo
     questions,
     opens,
     prefix,
+    also = [],
     shown = [],
     listed,
     period = [0, 12],
@@ -144,6 +162,7 @@ export function epochLedger({ falsify = (_rows: Row[]): unknown => undefined, mo
         const length = rows.filter(({ key }) => key.subarray(0, each.length).equals(each)).length
         return Array.from({ length: length + 2 }, (_, i) => start - 1 + i)
       })
+      near.push(...also.map((each) => rows.findIndex(({ key }) => key.equals(each))))
       const positions = rows.map((_, i) => i).filter((i) => near.includes(i) && !omit?.(rows[i]!))
       const hashes = (start: number, end: number): Uint8Array[] => {
         if (!positions.some((i) => start <= i && i < end)) return [mth(rowLeaves(rows.slice(start, end)))]
@@ -181,6 +200,8 @@ export interface Proving {
   opens: Buffer[]
   /** The prefix of the only lookup, if it is not those keys. */
   prefix?: Buffer
+  /** The keys of further rows, which it gives without neighbours. */
+  also?: Buffer[]
   shown?: Place[]
   /** The expected list, if it is not `shown`. */
   listed?: { index: number }[]

@@ -9,6 +9,7 @@ import { containers } from './cases/containers.ts'
 import { leaves } from './cases/leaves.ts'
 import { mutations } from './cases/mutations.ts'
 import { hybrids, policies, witnesses } from './cases/policies.ts'
+import { questions } from './cases/questions.ts'
 import { records } from './cases/records.ts'
 import { sets } from './cases/sets.ts'
 import { updates } from './cases/updates.ts'
@@ -31,6 +32,7 @@ export function writeSet(directory: string, seed = '1', count = 60): ListedCase[
     checkpoints,
     completeness,
     warnings,
+    questions,
     mutations: () => mutations(seed, count),
   }
   mkdirSync(join(directory, 'trusted'), { recursive: true })

@@ -63,7 +63,7 @@ export class EpochLedger {
     const keyed = leaves
       .slice(0, -1)
       .map((leaf) => ({ payloadType: decodeEnvelope(leaf).payloadType, claims: [] }))
-    ledger.#open.add({ seal, leaves: keyed })
+    ledger.#open.add({ seal, leaves: keyed, rules: ledger.#state.membership.rules })
     return ledger
   }
 
@@ -118,11 +118,12 @@ export class EpochLedger {
       const submitter = this.#state.membership.submitterByKeyId.get(signatures[0].keyid)?.name
       return { payloadType, claims, submitter }
     })
-    if (this.#open.endsBefore({ seal: block.seal, leaves })) {
+    const keyed = { seal: block.seal, leaves, rules: this.#state.membership.rules }
+    if (this.#open.endsBefore(keyed)) {
       this.epochs.push({ ...this.#open.closeAtOnce(time) })
       this.#open = this.#open.next(this.epochs.at(-1).record)
     }
-    this.#open.add({ seal: block.seal, leaves })
+    this.#open.add(keyed)
     this.blocks.push({ block, entries })
     this.#state = extend(this.#state, block, entries)
   }

@@ -1,6 +1,7 @@
 package verify
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -137,6 +138,10 @@ func (c *completeProof) checkChain(certified *epochRecord) error {
 func (c *completeProof) listEpoch(e epochProof, questions [][]lookup, shown map[uint64]proven, list map[uint64]time.Time, answered map[int]bool) error {
 	if err := e.checkRoot(); err != nil {
 		return err
+	}
+	needsNames := slices.ContainsFunc(c.questions, func(q Question) bool { return q.SubjectName != "" })
+	if needsNames && !slices.ContainsFunc(e.rows, func(r row) bool { return r.key == hasNamesKey }) {
+		return errors.New("it does not show that the index has the names of subjects")
 	}
 	needed := map[*row]bool{}
 	for question, lookups := range questions {

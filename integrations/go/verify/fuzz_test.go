@@ -120,7 +120,7 @@ func FuzzCompleteness(f *testing.F) {
 			return
 		}
 		c, warnings, err := proof.verify("example", set)
-		asked := Inquiry{original.questions[0], original.from, original.to}
+		asked := Inquiry{Question: original.questions[0], From: original.from, To: original.to}
 		if err == nil && asked.checkAnsweredBy(c, warnings) == nil && !slices.Equal(c.NotShown(), []uint64{5}) {
 			t.Errorf("got the list %v", c.List)
 		}

@@ -3,7 +3,9 @@ package verify
 import (
 	"cmp"
 	"crypto/sha256"
+	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -19,12 +21,15 @@ type Question struct {
 	Subject     string `json:"subject,omitempty"`
 	Submitter   string `json:"submitter,omitempty"`
 	PayloadType string `json:"payloadType,omitempty"`
+	// SubjectName selects the subjects that begin with it and an @.
+	SubjectName string `json:"subjectName,omitempty"`
 }
 
 func (q Question) String() string {
 	var parts []string
 	for _, field := range [][2]string{
-		{"source", q.Source}, {"type", q.Type}, {"subject", q.Subject}, {"submitter", q.Submitter}, {"payload type", q.PayloadType},
+		{"source", q.Source}, {"type", q.Type}, {"subject", q.Subject}, {"any version of", q.SubjectName},
+		{"submitter", q.Submitter}, {"payload type", q.PayloadType},
 	} {
 		if field[1] != "" {
 			parts = append(parts, fmt.Sprintf("%s %q", field[0], field[1]))
@@ -34,7 +39,7 @@ func (q Question) String() string {
 }
 
 func readQuestion(v ijson.Value) Question {
-	o := v.Object().Only("source", "type", "subject", "submitter", "payloadType")
+	o := v.Object().Only("source", "type", "subject", "subjectName", "submitter", "payloadType")
 	text := func(name string, limit int) string {
 		if !o.Get(name).Exists() {
 			return ""
@@ -43,7 +48,10 @@ func readQuestion(v ijson.Value) Question {
 	}
 	q := Question{
 		Source: text("source", maxAttribute), Type: text("type", maxAttribute), Subject: text("subject", maxAttribute),
-		Submitter: text("submitter", 63), PayloadType: text("payloadType", 128),
+		Submitter: text("submitter", 63), PayloadType: text("payloadType", 128), SubjectName: text("subjectName", maxAttribute),
+	}
+	if q.SubjectName != "" && !isSubjectName(q.SubjectName) {
+		o.Get("subjectName").Failf("must have no *, and at most three @")
 	}
 	if q == (Question{}) {
 		o.Failf("must not be empty")
@@ -57,25 +65,49 @@ func readQuestion(v ijson.Value) Question {
 // Inquiry is what the verifier asked for. The sender of a proof chooses its questions and its period, so they must be
 // compared with this.
 type Inquiry struct {
-	// Question has an exact subject, if any: one with a * is refused.
+	// Question has an exact subject, if any, or NAME@* for all versions. Any other * in it is refused.
 	Question Question
 	// From is the start of the period. The zero value stands for the beginning of 1970.
 	From time.Time
 	// To is the first instant after the period. The zero value accepts any.
 	To time.Time
+	// Kind is empty, or "deployment" in place of the question's type.
+	Kind string
+}
+
+// Questions returns the questions that a proof must answer, or why none can.
+func (i Inquiry) Questions() ([]Question, error) {
+	q := i.Question
+	if name, found := strings.CutSuffix(q.Subject, "@*"); found && isSubjectName(name) && q.SubjectName == "" {
+		q.Subject, q.SubjectName = "", name
+	}
+	switch {
+	case strings.Contains(q.Subject, "*"):
+		// Searches read the star as a pattern, so an empty list for it would mislead.
+		return nil, errors.New("the subject must be an exact name, or NAME@* for all versions")
+	case i.Kind == "":
+		return []Question{q}, nil
+	case i.Kind != "deployment" || q.Type != "":
+		return nil, errors.New(`the kind must be "deployment", and takes the place of the type`)
+	}
+	var all []Question
+	for _, q.Type = range deploymentTypes {
+		all = append(all, q)
+	}
+	return all, nil
 }
 
 func (i Inquiry) checkAnsweredBy(c *Completeness, warnings []Warning) error {
 	// The times of a ledger are whole milliseconds from 1970 on.
 	i.From, i.To = time.UnixMilli(max(i.From.UnixMilli(), 0)), i.To.Truncate(time.Millisecond)
+	asked, err := i.Questions()
 	switch {
-	case strings.Contains(i.Question.Subject, "*"):
-		// Searches read the star as a pattern, so an empty list for it would mislead.
-		return undecided("bad-question", "the subject of a question must be exact, without *")
+	case err != nil:
+		return undecided("bad-question", "%v", err)
 	case c == nil:
 		return invalid("incomplete", "it is not a proof of completeness, so it does not show that nothing was left out")
-	case len(c.Questions) != 1 || c.Questions[0] != i.Question:
-		return invalid("other-question", "it answers %.300s, and not exactly %s", fmt.Sprint(c.Questions), i.Question)
+	case len(c.Questions) != len(asked) || slices.ContainsFunc(asked, func(q Question) bool { return !slices.Contains(c.Questions, q) }):
+		return invalid("other-question", "it answers %.300s, and not exactly %.300s", fmt.Sprint(c.Questions), fmt.Sprint(asked))
 	case !c.From.Equal(i.From) || !i.To.IsZero() && !c.To.Equal(i.To):
 		return invalid("other-question", "it covers another period, from %s through %s",
 			c.From.Format(InstantLayout), c.To.Add(-time.Millisecond).Format(InstantLayout))
@@ -86,6 +118,22 @@ func (i Inquiry) checkAnsweredBy(c *Completeness, warnings []Warning) error {
 		}
 	}
 	return nil
+}
+
+// hasNamesKey is that of the row which states that an epoch has the names of all its subjects.
+const hasNamesKey = "\x07"
+
+func isSubjectName(name string) bool {
+	return name != "" && !strings.Contains(name, "*") && strings.Count(name, "@") <= 3
+}
+
+func subjectKey(subject string) string { return hashedKey("\x03", subject) }
+
+func subjectNameKey(name string) string { return hashedKey("\x08", name) }
+
+func hashedKey(prefix, text string) string {
+	hash := sha256.Sum256([]byte(text))
+	return prefix + string(hash[:])
 }
 
 // lookup is one condition of a question.
@@ -105,8 +153,10 @@ func (q Question) lookups() (all []lookup) {
 		all = append(all, patternLookup(cmp.Or(q.Source, "*"), cmp.Or(q.Type, "*")))
 	}
 	if q.Subject != "" {
-		hash := sha256.Sum256([]byte(q.Subject))
-		exact("\x03"+string(hash[:]), countEvents(func(e Event) bool { return e.Subject == q.Subject }))
+		exact(subjectKey(q.Subject), countEvents(func(e Event) bool { return e.Subject == q.Subject }))
+	}
+	if q.SubjectName != "" {
+		exact(subjectNameKey(q.SubjectName), countEvents(func(e Event) bool { return strings.HasPrefix(e.Subject, q.SubjectName+"@") }))
 	}
 	if q.Submitter != "" {
 		exact("\x04"+q.Submitter+"\x00", func(p proven) int {

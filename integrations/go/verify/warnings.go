@@ -20,7 +20,7 @@ var (
 
 // Warning says what a valid proof leaves in doubt.
 type Warning struct {
-	// Code is "unanswerable", "unconfirmed-submitter", "late-index" or "time-stamp-not-checked".
+	// Code is "unanswerable", "unconfirmed-submitter", "near-miss", "late-index" or "time-stamp-not-checked".
 	Code string `json:"code"`
 	// Message is for people, and may change.
 	Message string `json:"message"`
@@ -64,6 +64,7 @@ func (c *completeProof) warnings(answered map[int]bool, fixed time.Time, leaves 
 			add("unanswerable", fmt.Sprintf("%q is an admin or a node. Decisions and the ledger's own records are not listed by who signed them.", q.Submitter))
 		}
 	}
+	all = append(all, c.nearMisses()...)
 	if fixed.Sub(c.to) > lateIndex {
 		add("late-index", fmt.Sprintf("The validators signed the index of this period only at %s. "+
 			"Its completeness rests on the quorum of that time.", fixed.Format(InstantLayout)))

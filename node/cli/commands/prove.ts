@@ -28,7 +28,7 @@ import { readCheckpointFile } from '../long-term-files.ts'
 import { rpcOption, timeoutOption, tokenOption } from '../options.ts'
 import { printJson, printStatus, printText, printWarning } from '../output.ts'
 import { formOf, refuseExisting, writeProof } from '../proof-writer.ts'
-import { completeWarnings, questionArguments, questionFacts } from '../text/complete.ts'
+import { completeWarnings, limitsText, questionArguments, questionFacts } from '../text/complete.ts'
 import { checkRange, fromTime, toTime } from '../time-options.ts'
 import { entryName } from './get.ts'
 import { type QueryOptions, queryOf } from './query.ts'
@@ -37,6 +37,7 @@ interface Options extends QueryOptions {
   readonly out: string
   readonly blocks?: BlockRange
   readonly complete?: true
+  readonly kind?: string
   readonly listOnly?: true
   readonly renew?: string
   readonly at?: string
@@ -51,8 +52,8 @@ Examples:
   qat prove 42 --out proof.html --policy policy
   qat prove --subject app@1.2 --from 2026-01-01 \\
     --out audit.html --policy policy
-  qat prove --complete --subject web --from 2026-11 --to 2026-11 \\
-    --out november.html
+  qat prove --complete --kind deployment --subject 'web@*' \\
+    --from 2026-11 --to 2026-11 --out november.html
   qat prove --blocks 100..110 --out blocks.zip --policy policy
   qat prove 42 --at saved.checkpoint --out proof
   qat prove --renew old.zip --time-stamp --out new.zip
@@ -66,10 +67,10 @@ The name of --out selects the format:
              For several entries, it contains ${SET_FILE} and ${BUNDLE_FILES.policy}.
 
 --complete also proves that no other entry of the period matches the filter, and
-the list may be empty. The subject must be exact, and --submitter must name a
-present or former submitter, not an admin or a token. Without --to, the period
-ends now. It needs the right to read everything. Without --complete, a node can
-leave entries out, except from a block range.
+the list may be empty. The subject must be exact, or NAME@* for all versions.
+--submitter must name a present or former submitter, not an admin or a token.
+Without --to, the period ends now. It needs the right to read everything.
+Without --complete, a node can leave entries out, except from a block range.
 
 With --policy, the proof also contains the membership changes since that policy,
 so that it verifies against it.
@@ -114,6 +115,10 @@ export function addProveCommand(program: Command): void {
     )
     .option('--to <time>', 'prove all entries recorded at this time or earlier', toTime)
     .option('--complete', 'also prove that no other entry matches the filter')
+    .option(
+      '--kind <kind>',
+      'with --complete: prove all entries of this kind, from any connector: deployment',
+    )
     .option(
       '--list-only',
       'with --complete: prove the indexes and times of the entries, without their content',
@@ -209,7 +214,7 @@ async function prove(spelled: readonly string[], options: Options): Promise<void
     ['Time stamp', unchecked && 'included; "qat verify --tsa-roots" verifies it'],
     ['Proof', formOf(out) === 'html' ? out : `${out} (${Object.keys(files).join(', ')})`],
   ])
-  const caveats = complete ? [DISCLOSED] : 'query' in request ? [NOT_COMPLETE] : []
+  const caveats = complete ? [...limitsText(complete), DISCLOSED] : 'query' in request ? [NOT_COMPLETE] : []
   const question = complete ? questionArguments(complete) : ''
   printText([sheet, ...caveats, nextStep(options, path) + question].join('\n\n'))
 }
@@ -218,6 +223,7 @@ async function prove(spelled: readonly string[], options: Options): Promise<void
 async function requestOf(spelled: readonly string[], options: Options): Promise<ProofRequest> {
   const names = spelled.map(entryName)
   const { source, type, subject, submitter, from, to, blocks, renew: old, complete, listOnly } = options
+  if (options.kind !== undefined && !complete) throw new OperationError('usage', '--kind needs --complete.')
   const isQuery = [source, type, subject, submitter, from, to, complete].some((value) => value !== undefined)
   if ([names.length > 0, isQuery, blocks !== undefined, old !== undefined].filter(Boolean).length !== 1) {
     throw new OperationError(

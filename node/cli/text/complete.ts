@@ -2,8 +2,9 @@
 
 import { formatInstant } from '../../../src/json.ts'
 import type { ProvenComplete } from '../../../src/light/complete.ts'
+import { kindAsked } from '../../../src/light/complete-kinds.ts'
 import { answersIn } from '../../../src/light/complete-question.ts'
-import { describePeriod, describeQuestion } from '../../../src/light/complete-text.ts'
+import { describePeriod, describeQuestions, limitsOf } from '../../../src/light/complete-text.ts'
 import type { Asked } from '../../client/complete-asked.ts'
 import type { ProofRequest } from '../../client/fetch-proof.ts'
 import { counted, factSheet, shellWord, table } from '../../platform/text.ts'
@@ -22,11 +23,10 @@ export function questionFacts(complete: ProvenComplete): (readonly [string, stri
       : notShown.length > 0
         ? `${entries}, of which the proof does not show ${notShown.length}`
         : `${counted(events, 'event')} in ${entries}`
+  const texts = describeQuestions(questions)
   return [
-    ...questions.map(
-      (question, i) =>
-        ['Question', describeQuestion(question) + (questions.length > 1 ? `: ${answers(i)}` : '')] as const,
-    ),
+    ...texts.map((text, i) => ['Question', text + (texts.length > 1 ? `: ${answers(i)}` : '')] as const),
+    ...(kindAsked(questions) ? [['Types', questions.map(({ type }) => type).join(', ')] as const] : []),
     ['Recorded', describePeriod(complete)],
     ['Answer', answer],
   ]
@@ -60,7 +60,7 @@ export function completeText(
   const open = [
     ...(asked === undefined
       ? [
-          'that this is the question that you asked. To check that, give it with --source, --type, --subject, --submitter, --from and --to.',
+          'that this is the question that you asked. To check that, give it with --source, --type, --kind, --subject, --submitter, --from and --to.',
         ]
       : asked.to === undefined
         ? ['anything after the end of the period, which the sender chose. To check the end, give --to.']
@@ -71,6 +71,7 @@ export function completeText(
     ...(list.length === 0
       ? ['that the question is spelled as the events are. A misspelled one has no entries either.']
       : []),
+    ...limitsOf(complete.questions),
     'that the events are true, or that every event was reported. One that was recorded late belongs to the later period.',
     ...longTerm.open,
   ]
@@ -95,6 +96,12 @@ function answerIn({ proven, record }: ProvenEntry, { questions }: ProvenComplete
   const claims = answersIn({ ...proven, submitter: proven.submitter?.name }, questions)
   if (claims.length === 0) return '(a batch in which no single event meets all conditions)'
   return claimLines({ claims }, 1).join(', ')
+}
+
+/** A paragraph for the maker of a proof, if its question is narrower than it may seem. */
+export function limitsText({ questions }: ProvenComplete): string[] {
+  const limits = limitsOf(questions)
+  return limits.length > 0 ? [`It does not prove:\n${bullets(limits)}`] : []
 }
 
 /** Where a new proof differs from what its maker may expect. */
@@ -122,9 +129,18 @@ export function completeWarnings(
 
 /** The options of `qat verify` that ask the proof's question, each after a space. Empty if they cannot express it. */
 export function questionArguments({ questions, from, to }: ProvenComplete): string {
-  const [question] = questions
-  if (questions.length > 1 || question!.payloadType !== undefined) return ''
-  const values = { ...question, ...(from > 0 && { from: formatInstant(from) }), to: formatInstant(to - 1) }
+  const asked = kindAsked(questions)
+  const { subjectName, ...question } = asked?.conditions ?? questions[0]!
+  if ((!asked && questions.length > 1) || question.payloadType !== undefined) return ''
+  if (question.subject !== undefined && (subjectName !== undefined || question.subject.includes('*')))
+    return ''
+  const values = {
+    ...(asked && { kind: asked.kind }),
+    ...question,
+    ...(subjectName && { subject: `${subjectName}@*` }),
+    ...(from > 0 && { from: formatInstant(from) }),
+    to: formatInstant(to - 1),
+  }
   return Object.entries(values)
     .map(([name, value]) => ` --${name} ${shellWord(String(value))}`)
     .join('')

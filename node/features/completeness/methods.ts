@@ -39,7 +39,7 @@ export function completenessMethods({ prover, closer, rows }: Completeness): rea
       summary: 'Proves which entries of a period answer some questions, in pages of epochs.',
       params: s.params({
         questions: objects(
-          'Each has one or more of source, type, subject, submitter and payloadType, or only file: true or types: true',
+          'Each has one or more of source, type, subject, subjectName, submitter and payloadType, or only file: true or types: true',
           {
             minItems: 1,
             maxItems: QUESTIONS_MAX,
@@ -55,6 +55,12 @@ export function completenessMethods({ prover, closer, rows }: Completeness): rea
           Type.String({
             ...Time,
             description: 'The least `from` that can be proved; absent if epochs start at genesis',
+          }),
+        ),
+        namesFrom: Optional(
+          Type.String({
+            ...Time,
+            description: 'The least `from` for a `subjectName`; absent before protocol version 3',
           }),
         ),
         epochs: objects('As in complete.json. They end with the newest epoch if `to` is later than `reach`'),

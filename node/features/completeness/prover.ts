@@ -32,6 +32,7 @@ const LOOKUPS_AT_ONCE = 32
 export interface Page {
   readonly active: boolean
   readonly earliest?: string
+  readonly namesFrom?: string
   readonly reach?: string
   readonly epochs: readonly JsonObject[]
   readonly gone: readonly JsonObject[]
@@ -53,9 +54,11 @@ export class Prover {
     const { leaves } = this.#ports.epochs
     const newest = await leaves.newest()
     const before = (await leaves.start())?.before ?? null
+    const namesFrom = await leaves.namesFrom()
     const extent = {
       active: leaves.isActive,
       ...(before !== null && { earliest: formatInstant(before + 1) }),
+      ...(namesFrom !== undefined && { namesFrom: formatInstant(namesFrom) }),
       ...(newest && { reach: formatInstant(newest.record.after) }),
     }
     const first = await leaves.find(({ after }) => after >= from)

@@ -38,7 +38,11 @@ export class FinalBlocks implements EpochBlocks {
     if (block.holes) return
     const { firstIndex, count, time } = block.seal
     const members = this.#ports.store.members.at(firstIndex + 1)
-    const kept = { seal: { firstIndex, count, time }, leaves: entries.map((entry) => keyed(entry, members)) }
+    const kept = {
+      seal: { firstIndex, count, time },
+      leaves: entries.map((entry) => keyed(entry, members)),
+      rules: members.rules,
+    }
     this.#recent.set(firstIndex, kept)
     this.#recentWeight += weightOf(kept)
     while (this.#recentWeight > RECENT_MAX) this.#take(this.#recent.keys().next().value!)
@@ -64,7 +68,12 @@ export class FinalBlocks implements EpochBlocks {
       decodeBlockInSteps((await store.chain.blockBytes(facts.height))!, true),
     )
     if (block.holes) return 'pruned'
-    return { seal: block.seal, leaves: await inTurns(clock, keyedLeaves(block, store.members.at(index + 1))) }
+    const members = store.members.at(index + 1)
+    return {
+      seal: block.seal,
+      leaves: await inTurns(clock, keyedLeaves(block, members)),
+      rules: members.rules,
+    }
   }
 
   async timeOf(index: number): Promise<number> {

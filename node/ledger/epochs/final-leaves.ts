@@ -5,7 +5,7 @@ import { type EpochStart, firstEpochStart } from '../../../src/ledger/epoch.ts'
 import type { EpochRecord } from '../../../src/ledger/epoch-record.ts'
 import { startsAfter } from '../../../src/ledger/epoch-start.ts'
 import { leastRetentionDays, RETENTION_TYPES } from '../../../src/ledger/retention-decision.ts'
-import { EPOCH_RULES } from '../../../src/ledger/rules.ts'
+import { EPOCH_RULES, GROUP_RULES } from '../../../src/ledger/rules.ts'
 import type { EpochLeaves, RecordedEpoch } from '../../kernel/epochs.ts'
 import { queryAll } from '../../kernel/projection.ts'
 import type { Reader } from '../../kernel/service.ts'
@@ -120,6 +120,20 @@ export class FinalLeaves implements EpochLeaves {
     return size > ((await this.newest())?.record.end ?? 0)
   }
 
+  async namesFrom(): Promise<number | undefined> {
+    const { genesis, members } = this.#ports.store
+    if (genesis.membership.rules >= GROUP_RULES) return 0
+    return members.newest.rules < GROUP_RULES ? undefined : (await this.#activation(GROUP_RULES)).time + 1
+  }
+
+  /** The block whose membership change has put this protocol version in force. */
+  async #activation(rules: number): Promise<BlockFacts> {
+    const { members, chain } = this.#ports.store
+    let size = 0
+    while (members.at(size + 1).rules < rules) size = members.boundaryAbove(size)!
+    return (await chain.factsOfLeaf(size - 1))!
+  }
+
   async #startsAfter(): Promise<number> {
     this.#startsAfterMs ??= await this.#readStart()
     return this.#startsAfterMs
@@ -128,9 +142,7 @@ export class FinalLeaves implements EpochLeaves {
   async #readStart(): Promise<number> {
     const { store, reader } = this.#ports
     if (store.genesis.membership.rules >= EPOCH_RULES) return Number.NEGATIVE_INFINITY
-    let size = 0
-    while (store.members.at(size + 1).rules < EPOCH_RULES) size = store.members.boundaryAbove(size)!
-    const { time } = (await store.chain.factsOfLeaf(size - 1))!
+    const { size, time } = await this.#activation(EPOCH_RULES)
     const days: (number | undefined)[] = []
     for await (const { entry, index } of queryAll(reader(), { type: `${RETENTION_TYPES}*`, order: 'asc' })) {
       if (index! >= size) break

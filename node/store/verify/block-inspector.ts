@@ -63,6 +63,8 @@ export interface Inspected {
 }
 
 export interface BlockContent {
+  /** The protocol version by which the block was judged. */
+  readonly rules: number
   /** All leaves before the seal. */
   readonly leaves: readonly KeyedLeaf[]
   /** The records of the block's epoch leaves. */
@@ -154,8 +156,12 @@ export class BlockInspector implements Inspector {
   }
 }
 
-function contentOf(entries: readonly Entry[], { submitterByKeyId }: ChainState['membership']): BlockContent {
+function contentOf(
+  entries: readonly Entry[],
+  { submitterByKeyId, rules }: ChainState['membership'],
+): BlockContent {
   return {
+    rules,
     leaves: entries.map(({ envelope: { payloadType, signatures }, claims }) => ({
       payloadType,
       claims: claims.map(({ source, type, subject, hasFile }) => ({
@@ -173,7 +179,7 @@ function contentOf(entries: readonly Entry[], { submitterByKeyId }: ChainState['
 }
 
 /** The inspection of genesis, which is verified already. Genesis has no entries for the indexes. */
-export function inspectedGenesis({ block }: Genesis): Inspected {
+export function inspectedGenesis({ block, membership }: Genesis): Inspected {
   const { height, term, proposer, firstIndex, time } = block.seal
   return {
     proposer,
@@ -186,6 +192,7 @@ export function inspectedGenesis({ block }: Genesis): Inspected {
     leafHashes: joined(block.leafHashes),
     records: packRecords(height, derivedWrites({ block, entries: [] }, factsOf(block, NO_ROOT))),
     content: {
+      rules: membership.rules,
       leaves: block.leaves
         .slice(0, -1)
         .map((leaf) => ({ payloadType: decodeEnvelope(leaf).payloadType, claims: [] })),

@@ -1,5 +1,6 @@
 /** The question that a proof of completeness answers. Its sender chose it, so the reader must see it before the answer. */
-import { describePeriod, describeQuestion } from '../../../src/light/complete-text.ts'
+import { KIND_TYPES, kindAsked } from '../../../src/light/complete-kinds.ts'
+import { describePeriod, describeQuestions, limitsOf } from '../../../src/light/complete-text.ts'
 import { Card } from '../dashboard/components/card.tsx'
 import { count, visible } from '../dashboard/parts/format.ts'
 import { type Answer, type Check, isVerified, type ProofSummary } from './messages.ts'
@@ -13,13 +14,14 @@ interface Props {
 const OPEN_MAX = 5
 
 export function QuestionCard({ inquiry, check }: Props) {
-  const { questions } = inquiry
+  const questions = describeQuestions(inquiry.questions)
+  const kind = kindAsked(inquiry.questions)?.kind
   const answer = isVerified(check) ? check.answer : undefined
   const list = (
     <ul>
       {questions.map((question, i) => (
         <li key={i}>
-          List {visible(describeQuestion(question))}.
+          List {visible(question)}.
           {answer && questions.length > 1 && (
             <span class="muted"> {count(answer.byQuestion[i]!, 'entry', 'entries')}</span>
           )}
@@ -41,9 +43,25 @@ export function QuestionCard({ inquiry, check }: Props) {
         ) : (
           list
         )}
+        {kind && (
+          <p>
+            This kind stands for these types, in which * is any text:{' '}
+            {KIND_TYPES[kind].map((type, i) => (
+              <span key={type}>
+                {i > 0 && ', '}
+                <code>{type}</code>
+              </span>
+            ))}
+          </p>
+        )}
         <p>Recorded {describePeriod(inquiry)}, in UTC.</p>
       </div>
       {answer && <p id="answer">{answerText(answer)}</p>}
+      {limitsOf(inquiry.questions).map((limit) => (
+        <p key={limit} class="muted">
+          It does not prove {visible(limit)}
+        </p>
+      ))}
     </Card>
   )
 }

@@ -18,6 +18,7 @@ import { COMPLETE, ci, instant, SEALED } from '../ledger.ts'
 import { base64, bytes, sha256, TYPES } from '../signing.ts'
 import { against } from './checkpoints.ts'
 import { archived, paged } from './containers.ts'
+import { warned } from './warnings.ts'
 
 const WEB = { questions: [{ subject: 'web' }], opens: [subjectKey('web')] }
 const isWeb = ({ key }: Row) => key.equals(subjectKey('web'))
@@ -76,11 +77,14 @@ export function* completeness(): Generator<Case> {
       opens: [pair(5, TYPES.own('change'))],
       shown: [change],
     }),
-    'two lookups that different events of a batch meet': prove({
-      questions: [{ subject: 'db', source: '/ci/payments', type: 'deploy.done' }],
-      opens: [subjectKey('db'), bySource[1]!],
-      shown: [batch],
-    }),
+    'two lookups that different events of a batch meet': warned(
+      prove({
+        questions: [{ subject: 'db', source: '/ci/payments', type: 'deploy.done' }],
+        opens: [subjectKey('db'), bySource[1]!],
+        shown: [batch],
+      }),
+      'near-miss',
+    ),
     'two questions': prove({
       questions: [{ subject: 'web' }, { subject: 'db' }],
       opens: ['web', 'db'].map(subjectKey),

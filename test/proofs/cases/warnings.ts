@@ -16,10 +16,10 @@ import { against } from './checkpoints.ts'
 import { paged } from './containers.ts'
 
 const DAY = 86_400
-const warned = (proof: Proof, ...warnings: string[]): Proof => ({ ...proof, warnings })
+export const warned = (proof: Proof, ...warnings: string[]): Proof => ({ ...proof, warnings })
 
 /** @param period in seconds after genesis, like that of the proof */
-function asking(proof: Proof, question: object, [from, to]: readonly number[] = [0, 12]): Proof {
+export function asking(proof: Proof, question: object, [from, to]: readonly number[] = [0, 12]): Proof {
   const ms = (second: number) => 1_000 * (SEALED + second)
   return { ...proof, asked: { question, from: ms(from!), to: to === undefined ? undefined : ms(to) } }
 }

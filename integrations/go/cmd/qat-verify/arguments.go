@@ -31,13 +31,13 @@ type arguments struct {
 func parseArguments(args []string) (*arguments, error) {
 	a := &arguments{}
 	var question verify.Question
-	var from, to string
+	var kind, from, to string
 	flags := flag.NewFlagSet("", flag.ContinueOnError)
 	flags.SetOutput(io.Discard)
 	flags.BoolVar(&a.trustBundled, "trust-bundled-policy", false, "")
 	flags.BoolVar(&a.json, "json", false, "")
 	for name, target := range map[string]*string{
-		"policy": &a.policy, "checkpoint": &a.checkpoint, "keys": &a.keys, "event": &a.event, "from": &from, "to": &to,
+		"policy": &a.policy, "checkpoint": &a.checkpoint, "keys": &a.keys, "event": &a.event, "from": &from, "to": &to, "kind": &kind,
 		"source": &question.Source, "type": &question.Type, "subject": &question.Subject, "submitter": &question.Submitter,
 	} {
 		flags.Func(name, "", setOnce(target))
@@ -65,7 +65,7 @@ func parseArguments(args []string) (*arguments, error) {
 	if err != nil {
 		return nil, err
 	}
-	if a.inquiry, err = parseInquiry(question, from, to); err != nil {
+	if a.inquiry, err = parseInquiry(question, kind, from, to); err != nil {
 		return nil, err
 	}
 	return a, a.check()
@@ -92,18 +92,18 @@ func (a *arguments) check() error {
 	return nil
 }
 
-func parseInquiry(question verify.Question, from, to string) (*verify.Inquiry, error) {
-	if question == (verify.Question{}) && from+to == "" {
+func parseInquiry(question verify.Question, kind, from, to string) (*verify.Inquiry, error) {
+	if question == (verify.Question{}) && kind+from+to == "" {
 		return nil, nil
 	}
-	if question == (verify.Question{}) {
-		return nil, errors.New("--from and --to need --source, --type, --subject or --submitter")
+	if question == (verify.Question{}) && kind == "" {
+		return nil, errors.New("--from and --to need --source, --type, --kind, --subject or --submitter")
 	}
-	if strings.Contains(question.Subject, "*") {
-		return nil, errors.New("--subject must be an exact name: a proof of completeness has no patterns of subjects")
+	inquiry := &verify.Inquiry{Question: question, Kind: kind}
+	_, err := inquiry.Questions()
+	if err != nil {
+		return nil, err
 	}
-	inquiry := &verify.Inquiry{Question: question}
-	var err error
 	if from != "" {
 		inquiry.From, _, err = parseSpan(from)
 	}

@@ -17,7 +17,10 @@ type testCase struct {
 	Name, Proof, Policy, Checkpoint, Keys string
 	Now                                   int64
 	Asked                                 *struct {
-		Question verify.Question
+		Question struct {
+			verify.Question
+			Kind string
+		}
 		From, To int64
 	}
 }
@@ -71,7 +74,7 @@ func main() {
 func (c testCase) verify(dir string) (result *verify.Result, err error) {
 	options := verify.Options{Now: time.UnixMilli(c.Now)}
 	if c.Asked != nil {
-		options.Inquiry = &verify.Inquiry{Question: c.Asked.Question, From: time.UnixMilli(c.Asked.From)}
+		options.Inquiry = &verify.Inquiry{Question: c.Asked.Question.Question, Kind: c.Asked.Question.Kind, From: time.UnixMilli(c.Asked.From)}
 		if c.Asked.To != 0 {
 			options.Inquiry.To = time.UnixMilli(c.Asked.To)
 		}

@@ -1,5 +1,8 @@
 /** Saves all events of a search with the proof that there are no others. */
+
+import { isProvableKind, PROVABLE_KINDS } from '../../../../src/light/complete-kinds.ts'
 import { describePeriod } from '../../../../src/light/complete-text.ts'
+import { nearMissesIn } from '../../../../src/light/near-misses.ts'
 import { askedOf } from '../../../client/complete-asked.ts'
 import { selectComplete } from '../../../client/complete-entries.ts'
 import { epochDeadline } from '../../../client/complete-epochs.ts'
@@ -10,19 +13,21 @@ import { save } from '../ledger/save.ts'
 import { count } from '../parts/format.ts'
 import type { EventSearch } from './search.ts'
 
-const PROVABLE: readonly string[] = ['source', 'type', 'subject', 'submitter', 'from', 'to']
+const PROVABLE: readonly string[] = ['source', 'type', 'kind', 'subject', 'submitter', 'from', 'to']
 /** In addition to the wait that the node announces. */
 const CLOSING_MS_MAX = 120_000
 
 /** Undefined if the validators' index can prove that the result is complete. */
 export function whyNoCompleteEvidence({ time: _, ...search }: EventSearch): string | undefined {
   if (!may('read-all')) return 'Only with a token that may read all entries'
+  if (search.kind !== undefined && !isProvableKind(search.kind))
+    return `Only for the kind ${PROVABLE_KINDS.join(' or ')}`
   const isProvable = Object.entries(search).every(
     ([filter, value]) => PROVABLE.includes(filter) && typeof value === 'string',
   )
   return isProvable
     ? undefined
-    : 'Only for searches by source, type, subject and submitter, with one value each, such as type:deploy'
+    : 'Only for searches by source, type or kind, subject and submitter, with one value each, such as type:deploy'
 }
 
 /** Returns a sentence that says what was saved. Throws an error that says why nothing was. */
@@ -50,5 +55,6 @@ export async function saveCompleteEvidence(
     { file, records },
   )
   save(`${name}.html`, 'text/html', page)
-  return `Saved ${count(entries.length - 1, 'entry', 'entries')}, with the list of all that were recorded ${describePeriod(file)}.`
+  const saved = `Saved ${count(entries.length - 1, 'entry', 'entries')}, with the list of all that were recorded ${describePeriod(file)}.`
+  return [saved, ...nearMissesIn(file)].join(' ')
 }

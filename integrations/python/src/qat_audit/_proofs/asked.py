@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
+from typing import Any
 
 from .._errors import InvalidProofError, MalformedError, UndecidedError
 from .complete import incomplete
 from .encoding import canonical, milliseconds
-from .questions import Question, read_question
+from .questions import DEPLOYMENT_TYPES, Question, read_question
 from .results import Verified
 
 Period = tuple[datetime | None, datetime | None]
@@ -37,17 +38,31 @@ class Asked:
                 raise UndecidedError(f"This question cannot have an answer. {warning.message}", warning.code)
 
 
+def _expanded(question: Any) -> list[Any]:
+    """The questions that a proof has for a kind, and for the subject "NAME@*"."""
+    if not isinstance(question, dict):
+        return [question]
+    found, subject = dict(question), question.get("subject")
+    if isinstance(subject, str) and subject.endswith("@*") and "subjectName" not in found:
+        found["subjectName"] = found.pop("subject").removesuffix("@*")
+    if "kind" not in found:
+        return [found]
+    if found.pop("kind") != "deployment" or "type" in found:
+        raise ValueError('The kind must be "deployment", and takes the place of the type.')
+    return [{**found, "type": pattern} for pattern in DEPLOYMENT_TYPES]
+
+
 def read_asked(questions: Sequence[Question], period: Period) -> Asked:
     """Raises TypeError or ValueError, because a mistake of the caller does not make the proof false."""
     if isinstance(questions, (str, Mapping)) or not questions:
         raise TypeError('questions= takes a list such as [{"subject": "web"}].')
     try:
-        checked = [read_question(question) for question in questions]
+        checked = [read_question(each) for question in questions for each in _expanded(question)]
     except MalformedError as error:
         raise ValueError(str(error)) from None
     # `query` reads the star as a pattern, so an empty list for it would mislead.
     if any("*" in question.get("subject", "") for question in checked):
-        raise ValueError('A question needs the exact subject, without "*". Only source and type can be patterns.')
+        raise ValueError('A question needs the exact subject, or "NAME@*" for all its versions.')
     start, end = period
     from_ms = 0 if start is None else max(milliseconds(start), 0)
     to_ms = None if end is None else milliseconds(end)

@@ -13,9 +13,10 @@ from .._errors import InvalidProofError, MalformedError
 from .container import COMPLETE, LIMITS
 from .encoding import WHOLE_MAX, array, from_base64, instant, members, moment, parse_canonical, whole
 from .entries import ClaimedEntries, ClaimedEntry
+from .near_misses import near_misses
 from .payloads import EPOCH, Epoch, claims_of, read_epoch, read_epoch_leaf
 from .proof_warnings import index_warnings, question_warnings
-from .questions import Lookup, Question, keys_of, lookups_of, read_question
+from .questions import HAS_NAMES_KEY, Lookup, Question, keys_of, lookups_of, read_question
 from .results import Completeness, ProofWarning
 from .tree import partial_root, sha256
 
@@ -96,8 +97,11 @@ def verify_complete(
     questions = [lookups_of(question) for question in proof.questions]
     counts: dict[Lookup, Counter[int]] = {lookup: Counter() for lookups in questions for lookup in lookups}
     times: dict[int, set[int]] = {}
+    needs_names = any("subjectName" in question for question in proof.questions)
     for epoch in proof.epochs:
         _check_root(epoch)
+        if needs_names and all(row.key != HAS_NAMES_KEY for row in epoch.rows):
+            raise incomplete("an epoch does not show that its index has the names of subjects")
         record = epoch.record
         for lookup, row in _accepted_rows(epoch, list(counts)):
             for offset, delay_ms, count in _POSTING.iter_unpack(row.postings or b""):
@@ -127,7 +131,8 @@ def verify_complete(
         listed=sorted(listed),
         not_shown=sorted(listed - {entry.index for entry in shown}),
     )
-    return completeness, [*warnings, *index_warnings(proof.to_ms, fixed_ms)]
+    unopened = {row.key for epoch in proof.epochs for row in epoch.rows if row.postings is None}
+    return completeness, [*warnings, *near_misses(proof.questions, unopened), *index_warnings(proof.to_ms, fixed_ms)]
 
 
 def _check_epochs(proof: CompletenessProof, origin: str, entries: list[ClaimedEntry]) -> None:

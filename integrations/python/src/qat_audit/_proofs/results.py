@@ -47,7 +47,7 @@ class Completeness:
 class ProofWarning:
     """What a valid proof leaves in doubt."""
 
-    #: "unanswerable", "unconfirmed-submitter", "late-index" or "time-stamp-not-checked".
+    #: "unanswerable", "unconfirmed-submitter", "near-miss", "late-index" or "time-stamp-not-checked".
     code: str
     #: For people. It may change.
     message: str
