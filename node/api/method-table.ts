@@ -30,7 +30,7 @@ export interface Methods {
       readonly timeoutMs?: number
     }
     readonly result:
-      | Submission
+      | EntrySubmission
       | {
           /** For each event, in the order of the list: its entry, or the JSON-RPC error that says why it has none */
           readonly events: (
@@ -1244,7 +1244,7 @@ export type EntrySubmission = {
   readonly duplicate?: boolean
   /** The position of the event in an entry with several events, counted from 1 */
   readonly event?: EventPlace
-  /** For a signed group, or a batch that repeats grouped events: the entry of each event */
+  /** For a list of events, a signed group, or a batch that repeats grouped events: the entry of each event */
   readonly events?: Submission[]
 }
 

@@ -64,7 +64,8 @@ export const EntrySubmission = Type.Object({
   ...Submission.properties,
   events: Optional(
     Type.Array(Submission, {
-      description: 'For a signed group, or a batch that repeats grouped events: the entry of each event',
+      description:
+        'For a list of events, a signed group, or a batch that repeats grouped events: the entry of each event',
     }),
   ),
 })

@@ -51,7 +51,7 @@ export function ledgerMethods(service: LedgerService): readonly Method[] {
         events: Type.Optional(s.EventList),
         ...s.waiting('ordered'),
       }),
-      result: Type.Union([r.Submission, s.EventAnswers]),
+      result: Type.Union([r.EntrySubmission, s.EventAnswers]),
       errors: SUBMISSION_ERRORS,
       needs: 'submit',
       waits: true,
@@ -380,7 +380,7 @@ function publicAnswer(answer: EventAnswer) {
 }
 
 /** One answer for events that were sent as one. If some are refused, the client can send each of them again. */
-function answerForAll(answers: readonly EventAnswer[]): Submission {
+function answerForAll(answers: readonly EventAnswer[]): r.EntrySubmission {
   const found = answers.map((answer) => {
     if ('error' in answer) throw answer.error
     return answer
@@ -393,7 +393,7 @@ function answerForAll(answers: readonly EventAnswer[]): Submission {
     duplicate: __,
     ...latest
   } = others.reduce((least, each) => (rank(each) < rank(least) ? each : least), first!)
-  return { ...latest, ...(found.every(({ duplicate }) => duplicate) && { duplicate: true }) }
+  return { ...latest, ...(found.every(({ duplicate }) => duplicate) && { duplicate: true }), events: found }
 }
 
 /** The event belongs to the trace of its request, unless its sender or a client such as `qat log` says otherwise. */

@@ -119,6 +119,11 @@ describe('the events of a signed group', function () {
     const [x, repeated, conflict, y] = await submit(c, a, { ...b, subject: 'other' }, d)
     assert.deepEqual(repeated, { ...first, duplicate: true })
     assert.equal(conflict.error.data.code, 'event-conflict')
+    const { events } = await call('app', 'event.submit', { event: [c, d], wait: 'final' })
+    assert.deepEqual(
+      events.map(({ id }) => id),
+      [x.id, y.id],
+    )
     assert.deepEqual([y.status, y.index], ['final', x.index + 1])
   })
 
