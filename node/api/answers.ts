@@ -81,6 +81,24 @@ export function checkEntries(page: unknown, query: AskedQuery): void {
   })
 }
 
+/**
+ * Checks the answer of `entry.submit` to an entry or a group that this program has signed. Only a duplicate has other ids than
+ * the leaves that were sent, and it takes a proof to check those. Throws WrongAnswer.
+ */
+export function checkSubmitted(answer: Json, entry: Json, events: readonly Json[] = []): void {
+  checking(() => {
+    const whole = object(answer, 'The response')
+    const { status, index, height, duplicate } = whole
+    const { length } = events
+    if (duplicate === true && length === 0) return
+    for (const [i, each] of [...array(whole.events ?? [], '"events"', length, length), whole].entries()) {
+      const id = toHex(leafHash(respell(events[i] ?? entry).bytes))
+      const own = { id, status, height, index: typeof index === 'number' ? index - length + i : index }
+      agree(`Entry ${id}`, duplicate === true ? { duplicate } : own, object(each, 'A submission'))
+    }
+  })
+}
+
 /** Returns a check for each notification of a subscription in turn. The check throws WrongAnswer. */
 export function notificationCheck(filter: EntryFilter | undefined, from = 0): (event: unknown) => void {
   let next = from

@@ -851,6 +851,8 @@ export interface Methods {
       readonly keys: Readonly<JsonObject[]>
       /** DSSE v1 envelope {payload, payloadType, signatures: [{keyid, sig}]} with ML-DSA signatures. Both base64 alphabets work; keyid is the RFC 7638 thumbprint, and is optional if few members could have signed */
       readonly entry?: JsonObject
+      /** The event leaves of a signed group, in order. `entry` is then its signature leaf */
+      readonly events?: Readonly<JsonObject[]>
     }
     readonly result: {
       /** Keys of persons who have since been erased, which are not stored */

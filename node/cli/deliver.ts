@@ -9,7 +9,7 @@ import { reached, type Stage } from '../api/stages.ts'
 import { type Content, type EventName, nameOf } from '../client/content.ts'
 import { Recorder, type RecorderCall } from '../client/recorder.ts'
 import { noCredential } from '../client/spooler.ts'
-import { type SubmitPolicy, summaryOf } from '../client/submitter.ts'
+import { type SubmitPolicy, summaryOf, type Verdict } from '../client/submitter.ts'
 import { OperationError } from '../platform/operation-error.ts'
 import { defaultSpool, Spool } from '../spool/spool.ts'
 import { UnansweredError } from './exit.ts'
@@ -19,7 +19,7 @@ import { openSigner } from './open-signer.ts'
 import { type DeliveryOptions, HASTY_S, PATIENT_S } from './options.ts'
 import { withAdmission } from './unknown-key.ts'
 
-/** What became of one content. */
+/** What became of the events of one entry, or of one file in the spool. */
 export type Delivery = { readonly events: readonly EventName[] } & (
   | { readonly outcome: 'recorded'; readonly submission: Submission }
   /** It waits in the spool. `reason` says why it was not sent. */
@@ -58,18 +58,39 @@ export async function deliver(
     new Spool(options.spool ?? defaultSpool()),
     { ...options, target, wait, limitMs, startMs, onKept },
   )
-  const deliveries = results.map((result): Delivery => {
+  const deliveries = results.flatMap((result): Delivery | Delivery[] => {
     const events = result.events.map(nameOf)
     if ('unconfirmed' in result)
       return { events, outcome: 'kept', reason: result.unconfirmed, spool, rpc, key }
-    const verdict = summaryOf(result.verdicts, wait)
-    if (verdict instanceof RpcError)
-      return { events, outcome: 'refused', reason: withAdmission(verdict, key, rpc) }
-    return { events, outcome: 'recorded', submission: verdict }
+    return byEntry(events, result.verdicts).map(({ events, verdicts }) => {
+      const verdict = summaryOf(verdicts, wait)
+      if (verdict instanceof RpcError)
+        return { events, outcome: 'refused', reason: withAdmission(verdict, key, rpc) }
+      return { events, outcome: 'recorded', submission: verdict }
+    })
   })
   if (!isQuiet) await reportLeftBehind(leftBehind, spool, rpc)
   if (require) checkRecorded(deliveries, wait)
   return deliveries
+}
+
+interface Part {
+  readonly events: EventName[]
+  readonly verdicts: Verdict[]
+}
+
+/** Each event of a group has an entry of its own, and those of a batch share one. */
+function byEntry(events: EventName[], verdicts: readonly Verdict[]): Part[] {
+  if (verdicts.length === 1) return [{ events, verdicts: [...verdicts] }]
+  const parts = new Map<string | RpcError, Part>()
+  for (const [i, verdict] of verdicts.entries()) {
+    const key = verdict instanceof RpcError ? verdict : verdict.id
+    const part = parts.get(key) ?? { events: [], verdicts: [] }
+    parts.set(key, part)
+    part.events.push(events[i]!)
+    part.verdicts.push(verdict)
+  }
+  return [...parts.values()]
 }
 
 /** For --require: an error unless the ledger has everything. */

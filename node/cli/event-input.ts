@@ -4,7 +4,7 @@ import { sha256 } from '../../src/crypto/hash.ts'
 import { errorCode, errorMessage, FormatError } from '../../src/errors.ts'
 import { parseExactJson } from '../../src/exact-json.ts'
 import { array, type Json, type JsonObject, object } from '../../src/json.ts'
-import { FILLED_IN_BYTES, inBatches } from '../../src/ledger/batches.ts'
+import { FILLED_IN_BYTES } from '../../src/ledger/batches.ts'
 import { fillIn } from '../../src/ledger/filled-in.ts'
 import { BATCH_PAYLOAD_BYTES_MAX, ENTRY_BYTES_MAX, INDEX_MAX } from '../../src/limits.ts'
 import { isCdEventType, withCdEvent } from '../capture/cdevents.ts'
@@ -41,14 +41,14 @@ const BATCH_BYTES_MAX = 67_108_864
 
 /**
  * Reads one event from the options, one for each `file`, or the events of the file `batch`. There the options replace missing
- * attributes. Returns the events of each entry. The same input gives the same entries.
+ * attributes.
  */
-export async function readEvents(options: EventOptions): Promise<JsonObject[][]> {
+export async function readEvents(options: EventOptions): Promise<JsonObject[]> {
   const context = await contextOfCall(options.source === undefined || options.subject === undefined)
   if (options.batch !== undefined) return readBatch(options.batch, options, context)
   if (options.file === undefined) {
     const data = options.data === undefined ? undefined : await readData(options.data)
-    return [[eventOf(options, context, data)]]
+    return [eventOf(options, context, data)]
   }
   const files = await readEvidenceFiles(options.file, options)
   const events = files.map((file) => {
@@ -58,7 +58,7 @@ export async function readEvents(options: EventOptions): Promise<JsonObject[][]>
     return eventOf({ ...options, ...id }, aboutCommit(context, file.data.commit), file.data, file)
   })
   for (const { warning } of files) if (warning !== undefined) printWarning(warning)
-  return inBatches(events)
+  return events
 }
 
 /**
@@ -68,11 +68,11 @@ export async function readEvents(options: EventOptions): Promise<JsonObject[][]>
 export async function unopenedEvents(
   { file = [], source, subject }: EventOptions,
   failed: string,
-): Promise<JsonObject[][]> {
+): Promise<JsonObject[]> {
   const context = await contextOfCall(source === undefined || subject === undefined)
   const about = { ...(source !== undefined && { source }), ...(subject !== undefined && { subject }) }
   const { describeUnopened } = await import('./evidence-file.ts')
-  return inBatches(describeUnopened(file, failed).map((each) => eventOf(about, context, each.data, each)))
+  return describeUnopened(file, failed).map((each) => eventOf(about, context, each.data, each))
 }
 
 function eventOf(
@@ -126,7 +126,7 @@ async function readBatch(
   path: string,
   options: EventOptions,
   { source, subject, attributes }: PipelineContext,
-): Promise<JsonObject[][]> {
+): Promise<JsonObject[]> {
   for (const name of ['id', 'data', 'event', 'phase', 'file'] as const) {
     if (options[name] !== undefined)
       throw new OperationError('usage', `--${name} is for one event. Do not combine it with --batch.`)
@@ -140,7 +140,7 @@ async function readBatch(
   return inFile(path, () => {
     const items = csv?.rows.map(({ event }) => event) ?? array(parseBatch(text), 'The batch', 0, INDEX_MAX)
     if (items.length === 0) throw new FormatError('missing-field', 'It contains no event.')
-    return inBatches(items.map(readItem))
+    return items.map(readItem)
   })
 
   function readItem(item: Json, i: number): JsonObject {

@@ -4,14 +4,14 @@ import type { Json, JsonObject } from '../../src/json.ts'
 import type { Submission } from '../api/results.ts'
 import type { Verdict } from './submitter.ts'
 
-/** The events of one entry. */
+/** Events that are recorded together. */
 export interface EventContent {
   readonly events: readonly JsonObject[]
   /** Records of the keys of sealed fields. */
   readonly keys?: readonly Json[]
 }
 
-/** What one entry will hold: events, or an in-toto statement, which needs a signer. */
+/** What is recorded: events, or an in-toto statement, which needs a signer. */
 export type Content = EventContent | { readonly statement: Uint8Array }
 
 /** Source and id identify an event. */

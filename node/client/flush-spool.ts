@@ -19,7 +19,7 @@ export interface Flush {
 
 /** @param retriesRefused send also what the ledger has refused before */
 export async function flushSpool(spool: Spool, sending: Sending, retriesRefused = false): Promise<Flush> {
-  const sender = new SpoolSender(spool, sending)
+  const sender = new SpoolSender(spool, { ...sending, mayRegroup: () => true })
   const reason = await sender.ledger().then(
     async (ledger) => {
       const queues = await queuesFor(spool, sending.target.rpc, true)

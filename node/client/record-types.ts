@@ -56,7 +56,10 @@ export interface RecordOptions<Wait extends Stage = Stage> extends FlushOptions 
 
 /** A node's claim that it has an event. `prove` and `verify` check it. */
 export interface Receipt {
-  /** The id of the entry. Several events may share one. While it is pending, the event may still move to another entry. */
+  /**
+   * The id of the event's entry. Before protocol version 3, several events may share one. While it is pending, the event may
+   * still move to another entry.
+   */
   readonly id: string
   readonly status: Stage
   /** The index of the entry in the ledger, once it is ordered. */
@@ -74,7 +77,7 @@ export type ReceiptAt<Wait extends Stage> = Wait extends 'pending'
   ? Receipt
   : Receipt & { readonly index: number; readonly height: number }
 
-/** Counts entries. */
+/** Counts the files of the spool. Each has one event, or several that were recorded together. */
 export interface Flushed {
   readonly sent: number
   /** They are for another ledger. */

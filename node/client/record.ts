@@ -3,7 +3,7 @@ import { utf8 } from '../../src/bytes.ts'
 import { errorMessage, FormatError, QatError } from '../../src/errors.ts'
 import { parseExactJson } from '../../src/exact-json.ts'
 import { type JsonObject, object } from '../../src/json.ts'
-import { FILLED_IN_BYTES, inBatches } from '../../src/ledger/batches.ts'
+import { FILLED_IN_BYTES } from '../../src/ledger/batches.ts'
 import { checkUnstamped } from '../../src/ledger/filled-in.ts'
 import { BATCH_PAYLOAD_BYTES_MAX } from '../../src/limits.ts'
 import { choice, having, listOf, oneOrMany, only, optional, STRING } from '../../src/shape.ts'
@@ -14,8 +14,9 @@ import { keptIn, sentence } from '../platform/text.ts'
 import { Spool, type SpoolQueue } from '../spool/spool.ts'
 import { checkArguments, SIGNAL, TIMEOUT } from './arguments.ts'
 import { checkEvent, completeEvent } from './complete-event.ts'
-import { type EventResult, inGivenOrder, nameOf } from './content.ts'
+import { type EventResult, nameOf } from './content.ts'
 import { countIn, flushSpool } from './flush-spool.ts'
+import { JoinedCalls } from './joined-calls.ts'
 import { notify } from './notice.ts'
 import {
   type Flushed,
@@ -50,6 +51,8 @@ export class Writer {
   readonly #options: RecordingOptions
   readonly #recorder: Recorder
   readonly #spool: Spool | undefined
+  /** For a signer. A node groups the events of a token itself. */
+  readonly #joined: JoinedCalls | undefined
   #hasNoticedLeftBehind = false
 
   constructor(session: Session, options: RecordingOptions) {
@@ -58,6 +61,7 @@ export class Writer {
     this.#options = options
     this.#recorder = new Recorder({ signer, secretEnv, policy: POLICY, trusted: session.policy })
     this.#spool = spool === undefined ? undefined : new Spool(spool)
+    this.#joined = signer && new JoinedCalls(this.#recorder, this.#spool)
   }
 
   async record(
@@ -73,14 +77,12 @@ export class Writer {
     const { wait = 'final', timeoutMs = TIMEOUT_MS } = options
     const target = targetOf(this.#session, options)
     const call = { target, wait, limitMs: timeoutMs, ...this.#sealing(options) }
-    const batches = inBatches(events)
-    const contents = batches.map((batch) => ({ events: batch }))
-    const spooled = this.#spool && (await this.#recorder.keepAndSend(contents, this.#spool, call))
-    const results = spooled?.results ?? (await this.#recorder.send(contents, call))
+    const recording = this.#joined?.record(events, call) ?? this.#recorder.record(events, this.#spool, call)
+    const { results, leftBehind } = await recording
     target.signal?.throwIfAborted()
 
-    if (spooled) await this.#noticeLeftBehind(spooled.leftBehind)
-    const receipts = receiptsOf(inGivenOrder(events, batches, results), wait, spooled?.spool)
+    await this.#noticeLeftBehind(leftBehind)
+    const receipts = receiptsOf(results, wait, this.#spool?.dir)
     return isList ? receipts : receipts[0]!
   }
 
@@ -126,7 +128,7 @@ export class Writer {
   async #noticeLeftBehind(queues: readonly SpoolQueue[]): Promise<void> {
     if (this.#hasNoticedLeftBehind) return
     const counts = await Promise.all(queues.map(({ files }) => files.countWaiting().catch(() => 0)))
-    if (!counts.some((count) => count > 0)) return
+    if (this.#hasNoticedLeftBehind || !counts.some((count) => count > 0)) return
     this.#hasNoticedLeftBehind = true
     const message = `Events that were recorded with another credential wait in ${this.#spool!.dir}. Call flush to send them.`
     notify(this.#session.target, { code: 'left-behind', level: 'warning', message })

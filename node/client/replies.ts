@@ -2,6 +2,7 @@
 import { fromBase64 } from '../../src/bytes.ts'
 import { errorMessage, FormatError } from '../../src/errors.ts'
 import { array, count, type Json, type JsonObject, object, oneOf, text } from '../../src/json.ts'
+import { GROUP_RULES } from '../../src/ledger/rules.ts'
 import type { BundleTexts } from '../../src/light/bundle.ts'
 import { decodePolicyUpdates, type PolicyUpdate } from '../../src/light/updates.ts'
 import { BLOCK_BYTES_MAX, INDEX_MAX } from '../../src/limits.ts'
@@ -33,6 +34,14 @@ export function submission(value: Json): Submission {
     ...(found.duplicate === true ? { duplicate: true } : {}),
     ...optional(found, 'event', eventPlace),
   }
+}
+
+/** From entry.submit: the submission of each of `size` events. Those of a batch share one. */
+export function eventSubmissions(value: Json, size: number): Submission[] {
+  const { events } = object(value, 'The submission')
+  return events === undefined
+    ? Array(size).fill(submission(value))
+    : array(events, '"events"', size, size).map(submission)
 }
 
 /** The answers for a list of events. */
@@ -111,6 +120,18 @@ export function policyUpdates(value: Json): PolicyUpdate[] {
 /** The ledger's origin, from node.status. */
 export function ledgerOf(value: Json): string {
   return shortText(object(value, 'The status').ledger, '"ledger"')
+}
+
+/** What a client must know to sign events. */
+export interface LedgerFacts {
+  readonly ledger: string
+  readonly hasGroups: boolean
+}
+
+/** From access.get. Older nodes name no protocol version. */
+export function ledgerFacts(value: Json): LedgerFacts {
+  const { rules = 0 } = optional(object(value, 'The response'), 'rules', count)
+  return { ledger: ledgerOf(value), hasGroups: rules >= GROUP_RULES }
 }
 
 /** The number of leaves, from node.status. */

@@ -4,6 +4,7 @@ import type { Signer } from '../../src/crypto/suite.ts'
 import { errorMessage, QatError } from '../../src/errors.ts'
 import type { JsonObject } from '../../src/json.ts'
 import { audienceOf } from '../../src/ledger/audience.ts'
+import { GROUP_EVENTS_MAX } from '../../src/limits.ts'
 import { RpcError } from '../api/errors.ts'
 import { EVENTS_PER_CALL_MAX } from '../api/limits.ts'
 import { reached, type Stage } from '../api/stages.ts'
@@ -12,6 +13,7 @@ import { isSystemError } from '../platform/system-code.ts'
 import { DAMAGED, eventsIn, type Waiting } from '../spool/record.ts'
 import type { Spool, SpoolQueue } from '../spool/spool.ts'
 import { SpoolError } from '../spool/spool-error.ts'
+import type { LedgerFacts } from './replies.ts'
 import type { KeptFile } from './spool-writer.ts'
 import {
   CALL_CHARS_MAX,
@@ -23,10 +25,15 @@ import {
   type Verdict,
 } from './submitter.ts'
 
-export interface Sending extends Pick<Submitting, 'target' | 'policy' | 'endMs'> {
+export interface Sending extends Pick<Submitting, 'target' | 'policy' | 'endMs' | 'hasGroups'> {
   readonly signer?: Signer | undefined
   /** Whether the key may sign events that another machine has exported. */
   readonly signsImported?: boolean
+  /**
+   * Whether a signed file may be signed again, in a group with its neighbours. By default none may: the process that wrote it
+   * may be sending it, too, and would be told that its event is a duplicate.
+   */
+  readonly mayRegroup?: (queue: SpoolQueue, number: number) => boolean
   /** Takes an event whose id the ledger has for another one. If it resolves to true, the event is not dead-lettered. */
   readonly replace?: (event: JsonObject) => Promise<boolean>
 }
@@ -58,7 +65,8 @@ export class SpoolSender {
 
   constructor(spool: Spool, sending: Sending) {
     this.#sending = sending
-    const onLedger = (ledger: string) => spool.rememberLedger(sending.target.rpc, ledger)
+    const onLedger = ({ ledger, hasGroups }: LedgerFacts) =>
+      spool.rememberLedger(sending.target.rpc, ledger, hasGroups)
     this.#submitter = new Submitter({ ...sending, onLedger })
   }
 
@@ -109,27 +117,26 @@ export class SpoolSender {
       if (settled.length > 0) await files.settle(...settled.splice(0))
     }
     try {
-      for await (const group of this.#groups(queue)) {
+      for await (const call of this.#calls(queue)) {
         if (performance.now() + ANSWER_MS_MIN > this.#sending.endMs) return outOfTime()
-        const parcels = group.map(({ waiting }) => waiting)
+        const parcels = call.map(({ waiting }) => waiting)
         const verdicts = await this.#submitter.submit(parcels, stage, this.#signerFor(queue, parcels[0]!))
-        for (const [i, { number }] of group.entries())
-          this.#verdicts.set(fileKey(queue, number), verdicts[i]!)
-        for (const [i, { number, last }] of group.entries()) {
+        for (const [i, { number }] of call.entries()) this.#verdicts.set(fileKey(queue, number), verdicts[i]!)
+        for (const [i, { number, last }] of call.entries()) {
           const verdict = summaryOf(verdicts[i]!, stage)
-          const conflicting = this.#conflicting(parcels[i]!, verdicts[i]!)
-          if (verdict instanceof RpcError && conflicting.length > 0) {
+          if (verdict instanceof RpcError) {
             // The other events of the file are not safe before they are ordered.
             if (verdicts[i]!.some((each) => isShortOf(each, 'ordered'))) continue
-            if ((await Promise.all(conflicting.map(this.#sending.replace!))).every(Boolean)) {
+            const refusals = await this.#replaceConflicting(parcels[i]!, verdicts[i]!)
+            const reason = refusals.find((each) => each !== undefined)
+            if (reason) {
+              const recorded = refusals.flatMap((each, position) => (each ? [] : [position]))
+              await files.setAside(number, { code: reason.code, message: reason.message }, recorded)
+              this.refused.push({ queue, number, reason })
+            } else {
               await files.noteRepeated(number, last)
               settled.push(number)
-              continue
             }
-          }
-          if (verdict instanceof RpcError) {
-            await files.setAside(number, { code: verdict.code, message: verdict.message })
-            this.refused.push({ queue, number, reason: verdict })
           } else if (reached(verdict, 'ordered')) {
             if (verdict.duplicate) await files.noteRepeated(number, last)
             settled.push(number)
@@ -148,21 +155,27 @@ export class SpoolSender {
     }
   }
 
-  /** The events for `replace`: none unless conflicts are all that the ledger holds against the file. */
-  #conflicting(waiting: Waiting, verdicts: readonly Verdict[]): JsonObject[] {
-    const codes = verdicts.map((each) => (each instanceof RpcError ? each.code : undefined))
-    if (!this.#sending.replace || codes.some((code) => code && code !== 'event-conflict')) return []
-    return codes.some(Boolean) ? eventsIn(waiting).filter((_, i) => codes[i]) : []
+  /** Hands conflicting events to `replace`. Returns for each verdict the refusal that remains, if any. */
+  #replaceConflicting(waiting: Waiting, verdicts: readonly Verdict[]): Promise<(RpcError | undefined)[]> {
+    const events = this.#sending.replace ? eventsIn(waiting) : []
+    const remaining = verdicts.map(async (verdict, i) => {
+      if (!(verdict instanceof RpcError)) return undefined
+      const isReplaced = verdict.code === 'event-conflict' && (await this.#sending.replace?.(events[i]!))
+      return isReplaced ? undefined : verdict
+    })
+    return Promise.all(remaining)
   }
 
   /**
-   * Files that one call can submit: several if the node signs their events as one entry. A node may order the entries of one
-   * call as it likes, and the events of a spool are to stand in the ledger in their order.
+   * Files that one call can submit: several if their events can share groups, or if the node signs them as one batch. A node may
+   * order the batches of one call as it likes, and the events of a spool are to stand in the ledger in their order.
    */
-  async *#groups({ files, key }: SpoolQueue): AsyncGenerator<Item[]> {
-    let group: Item[] = []
+  async *#calls(queue: SpoolQueue): AsyncGenerator<Item[]> {
+    const { files, key } = queue
+    let call: Item[] = []
     let [count, bytes] = [0, 0]
-    let most = FIRST_CALL_EVENTS
+    // With a key, the second file already needs a response from the node.
+    let most = key === undefined ? FIRST_CALL_EVENTS : GROUP_EVENTS_MAX
     let audience: string | undefined
     for (const number of (await files.list()).files) {
       const record = await files.read(number)
@@ -172,36 +185,49 @@ export class SpoolSender {
       }
       if (!record?.waiting) continue
       const { waiting } = record
-      const isSigned = 'entry' in waiting || key !== undefined
-      const events = isSigned ? EVENTS_PER_CALL_MAX : eventsIn(waiting).length
-      const audiences = new Set(isSigned ? [] : eventsIn(waiting).map((event) => audienceOf(event)))
-      const [only] = audiences.size === 1 ? audiences : []
-      const size = JSON.stringify(waiting).length
-      const isFull = count + events > most || bytes + size > CALL_CHARS_MAX
-      if (group.length > 0 && (isFull || only === undefined || only !== audience)) {
-        yield group
-        most = Math.min(GROWTH * most, EVENTS_PER_CALL_MAX)
-        group = []
+      const events = this.#mayShare(queue, number, waiting) ? eventsIn(waiting) : []
+      const audiences = new Set(events.map((event) => audienceOf(event)))
+      const [only] = key === undefined && audiences.size === 1 ? audiences : []
+      const size = JSON.stringify(events).length
+      const fits =
+        count > 0 && events.length > 0 && count + events.length <= most && bytes + size <= CALL_CHARS_MAX
+      const joins = fits && ((only !== undefined && only === audience) || (await this.#submitter.hasGroups()))
+      if (call.length > 0 && !joins) {
+        yield call
+        if (key === undefined) most = Math.min(GROWTH * most, EVENTS_PER_CALL_MAX)
+        call = []
         count = 0
         bytes = 0
       }
       audience = only
-      group.push({ number, last: record.last.number, waiting })
-      count += events
+      call.push({ number, last: record.last.number, waiting })
+      count += events.length
       bytes += size
     }
-    if (group.length > 0) yield group
+    if (call.length > 0) yield call
+  }
+
+  /** Whether the events of a file may share a signature with those of others. */
+  #mayShare(queue: SpoolQueue, number: number, waiting: Waiting): boolean {
+    if ('events' in waiting) return true
+    return this.#hasKeyOf(queue) && this.#sending.mayRegroup?.(queue, number) === true
+  }
+
+  #hasKeyOf({ key, isImported }: SpoolQueue): boolean {
+    const { signer, signsImported = false } = this.#sending
+    // Anybody can write the name of a key into an exported spool, so the name alone is no order to sign.
+    return signer !== undefined && keyId(signer.publicKey) === key && (!isImported || signsImported)
   }
 
   /**
    * The signer for what waits in a queue; undefined if it is signed already or the node signs it. Throws OperationError `usage`
    * if the credential that it needs is missing.
    */
-  #signerFor({ key, isImported }: SpoolQueue, waiting: Waiting): Signer | undefined {
-    const { signer, signsImported, target } = this.#sending
-    // Anybody can write the name of a key into an exported spool, so the name alone is no order to sign.
-    if (signer && keyId(signer.publicKey) === key && (!isImported || signsImported)) return signer
-    if ('entry' in waiting) return undefined
+  #signerFor(queue: SpoolQueue, waiting: Waiting): Signer | undefined {
+    const { key, isImported } = queue
+    const { signer, target } = this.#sending
+    if (this.#hasKeyOf(queue)) return signer
+    if ('signed' in waiting) return undefined
     if (key !== undefined) {
       const how = isImported ? '--key and, if you trust who exported it, --imported' : '--key'
       throw needs(`the key ${key}: give ${how}`, { key })

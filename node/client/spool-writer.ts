@@ -16,7 +16,7 @@ import { SpoolError } from '../spool/spool-error.ts'
 import type { Content } from './content.ts'
 import { notify } from './notice.ts'
 import type { Target } from './rpc.ts'
-import { envelopeJson, signEvents, signStatement } from './sign-input.ts'
+import { signAll, signStatement, submittable } from './sign-input.ts'
 
 export interface Keeping {
   readonly target: Target
@@ -25,6 +25,8 @@ export interface Keeping {
   readonly holder?: string | undefined
   /** The name of the ledger. By default the one that the spool remembers. */
   readonly ledger?: string | undefined
+  /** Undefined if that is unknown. */
+  readonly hasGroups?: boolean | undefined
   /** Whether a new temporary directory may replace a spool that cannot be written. */
   readonly mayUseTemporarySpool?: boolean | undefined
 }
@@ -64,7 +66,7 @@ async function appendAll(contents: readonly Content[], spool: Spool, keeping: Ke
     const route: Route = { rpc, ...sender, ...('statement' in content && { statements: true }) }
     let written!: Written
     const file = await spool.append(route, async (last, id) => {
-      written = await fileFor(content, last, id, ledger, signer)
+      written = await fileFor(content, last, id, { ...keeping, ledger })
       return written
     })
     files.push({ ...file, parcel: written.waiting })
@@ -77,17 +79,18 @@ async function fileFor(
   content: Content,
   before: Link,
   chain: string,
-  ledger: string | undefined,
-  signer: Signer | undefined,
+  { ledger, signer, hasGroups }: Keeping,
 ): Promise<Written> {
   if ('statement' in content) {
     if (!signer) throw new OperationError('usage', 'A statement needs --key, because its author signs it.')
-    const entry = envelopeJson(await signStatement(content.statement, signer))
-    return { last: { number: before.number + 1 }, waiting: { entry } }
+    const signed = [submittable(await signStatement(content.statement, signer))]
+    return { last: { number: before.number + 1 }, waiting: { signed } }
   }
   const { events, last } = chainEvents(content.events, chain, before, formatInstant(Date.now()))
   const keys = content.keys && { keys: content.keys }
-  if (signer && ledger !== undefined)
-    return { last, waiting: { entry: envelopeJson(await signEvents(events, ledger, signer)), ...keys } }
+  if (signer && ledger !== undefined) {
+    const signed = (await signAll(events, ledger, signer, hasGroups)).map(submittable)
+    return { last, waiting: { signed, ...keys } }
+  }
   return { last, waiting: { events: events.length === 1 ? events[0]! : events, ...keys } }
 }

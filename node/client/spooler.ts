@@ -27,7 +27,7 @@ export interface SpoolSettings {
 }
 
 export interface Spooled {
-  /** One for each entry. */
+  /** One for each content. */
   readonly results: readonly Result[]
   /** The directory of the spool that was used. */
   readonly spool: string
@@ -36,6 +36,7 @@ export interface Spooled {
 }
 
 interface Kept {
+  readonly hasGroups: boolean | undefined
   readonly contents: readonly Content[]
   readonly spool: Spool
   /** One for each content. */
@@ -57,18 +58,32 @@ export class Spooler {
     this.#settings = settings
   }
 
-  async keep(contents: readonly Content[], spool: Spool, target: Target): Promise<Kept> {
-    const keeping = { ...this.#settings, target, holder: this.#holder(target) }
-    return { contents, ...(await keepInSpool(contents, spool, keeping)) }
+  async keep(
+    contents: readonly Content[],
+    spool: Spool,
+    target: Target,
+    hasGroups: boolean | undefined,
+  ): Promise<Kept> {
+    const keeping = { ...this.#settings, target, hasGroups, holder: this.#holder(target) }
+    return { contents, hasGroups, ...(await keepInSpool(contents, spool, keeping)) }
   }
 
-  async send({ contents, spool, files }: Kept, sending: Sending): Promise<Spooled> {
+  async send({ contents, spool, files, hasGroups }: Kept, sending: Sending): Promise<Spooled> {
     const { signer, policy } = this.#settings
     const { target, wait, endMs } = sending
     const holder = this.#holder(target)
     const token = await this.#token(spool, sending)
     const authorized = { ...target, ...(typeof token === 'string' && { token }) }
-    const sender = new SpoolSender(spool, { target: authorized, signer, policy, endMs })
+    const isOwn = (queue: SpoolQueue, number: number): boolean =>
+      files.some((file) => file.number === number && file.queue.files.dir === queue.files.dir)
+    const sender = new SpoolSender(spool, {
+      target: authorized,
+      signer,
+      policy,
+      endMs,
+      hasGroups,
+      mayRegroup: isOwn,
+    })
     const own = new Set(files.map(({ queue }) => queue.files.dir))
     const maySend = (queue: SpoolQueue) =>
       queue.key !== undefined || (queue.holder === holder && !queue.isImported)
@@ -85,7 +100,7 @@ export class Spooler {
       results.push(verdicts instanceof QatError ? { events, unconfirmed: verdicts } : { events, verdicts })
     }
     for (const { queue, number, reason } of sender.refused) {
-      if (files.some((file) => file.queue.files.dir === queue.files.dir && file.number === number)) continue
+      if (isOwn(queue, number)) continue
       const message = `The ledger refused an earlier event: ${sentence(reason)} See "qat agent spool status".`
       notify(target, { code: 'refused-earlier', level: 'info', message })
     }

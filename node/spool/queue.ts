@@ -201,7 +201,7 @@ export class Queue {
   }
 
   /** Moves what the ledger refuses out of the way of the events behind it. */
-  async setAside(number: number, refusal: Refusal): Promise<void> {
+  async setAside(number: number, refusal: Refusal, recorded: readonly number[] = []): Promise<void> {
     const record = await this.read(number)
     if (record === undefined) return
     await mkdir(join(this.dir, REFUSED), { recursive: true, mode: 0o700 })
@@ -212,7 +212,7 @@ export class Queue {
       return
     }
     await rm(path, { force: true })
-    await writeDurably(path, encodeRecord({ ...record, refusal }), 0o600).catch(ignore('EEXIST'))
+    await writeDurably(path, encodeRecord({ ...record, refusal, recorded }), 0o600).catch(ignore('EEXIST'))
     await syncFolder(join(this.dir, REFUSED))
     await this.settle(number)
   }

@@ -5,7 +5,7 @@
 
 import { randomBytes } from 'node:crypto'
 import { readdir, readFile, rename, rm, stat } from 'node:fs/promises'
-import { basename, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 import { fromBase64Url, toHex, utf8 } from '../../src/bytes.ts'
 import { errorMessage, FormatError } from '../../src/errors.ts'
 import { count, fields, type Json, object, parseJson, text } from '../../src/json.ts'
@@ -54,6 +54,7 @@ const ABOUT = 'queue.json'
 const ABOUT_BYTES_MAX = 16_384
 const QUEUES = 'queues'
 const LEDGERS = 'ledgers'
+const WITH_GROUPS = '.groups'
 
 /** The spool of this user (XDG Base Directory). */
 export function defaultSpool(): string {
@@ -158,25 +159,39 @@ export class Spool {
   }
 
   /** The name of the ledger that the node at this address has last had; undefined if it has never answered. */
-  async ledgerAt(rpc: string): Promise<string | undefined> {
-    try {
-      return text((await readFile(this.#ledgerPath(rpc), 'utf8')).trim(), 'The name', 1_024)
-    } catch {
-      return undefined
-    }
+  ledgerAt(rpc: string): Promise<string | undefined> {
+    return readName(this.#ledgerPath(rpc))
   }
 
-  async rememberLedger(rpc: string, ledger: string): Promise<void> {
-    if ((await this.ledgerAt(rpc)) === ledger) return
-    await makeFolder(join(this.dir, LEDGERS), 0o700)
-    const name = utf8(`${ledger}\n`)
-    if (!(await createFile(this.#ledgerPath(rpc), name, 0o600)))
-      await replaceFile(this.#ledgerPath(rpc), name)
+  /** Like `ledgerAt`, but undefined unless that ledger is known to have signed groups. */
+  async ledgerWithGroupsAt(rpc: string): Promise<string | undefined> {
+    const ledger = await readName(this.#ledgerPath(rpc) + WITH_GROUPS)
+    return ledger === (await this.ledgerAt(rpc)) ? ledger : undefined
+  }
+
+  async rememberLedger(rpc: string, ledger: string, hasGroups = false): Promise<void> {
+    await writeName(this.#ledgerPath(rpc), ledger)
+    if (hasGroups) await writeName(this.#ledgerPath(rpc) + WITH_GROUPS, ledger)
   }
 
   #ledgerPath(rpc: string): string {
     return join(this.dir, LEDGERS, shortHash(rpc))
   }
+}
+
+async function readName(path: string): Promise<string | undefined> {
+  try {
+    return text((await readFile(path, 'utf8')).trim(), 'The name', 1_024)
+  } catch {
+    return undefined
+  }
+}
+
+async function writeName(path: string, ledger: string): Promise<void> {
+  if ((await readName(path)) === ledger) return
+  await makeFolder(dirname(path), 0o700)
+  const name = utf8(`${ledger}\n`)
+  if (!(await createFile(path, name, 0o600))) await replaceFile(path, name)
 }
 
 async function createQueue(dir: string, about: About): Promise<void> {

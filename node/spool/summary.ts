@@ -5,7 +5,7 @@ import type { Route, SpoolQueue } from './spool.ts'
 
 export interface SetAside {
   readonly number: number
-  /** Source and id of each event. A statement and a damaged file have none. */
+  /** Source and id of each refused event. A statement and a damaged file have none. */
   readonly events: readonly { readonly source: Json; readonly id: Json }[]
   readonly refusal: Refusal
 }
@@ -43,7 +43,9 @@ export async function summaryOf({
       damaged.push(files.pathOf(number, true))
       refused.push({ number, events: [], refusal: DAMAGED })
     } else if (record.waiting && record.refusal) {
-      const events = eventsIn(record.waiting).map(({ source, id }) => ({ source: source!, id: id! }))
+      const events = eventsIn(record.waiting)
+        .filter((_, i) => !record.recorded?.includes(i))
+        .map(({ source, id }) => ({ source: source!, id: id! }))
       refused.push({ number, events, refusal: record.refusal })
     }
   }

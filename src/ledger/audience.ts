@@ -1,7 +1,7 @@
 /**
- * Which events may share an entry. Readers can be limited to some sources and types, and see an entry only if they may see
- * all of its events. So by default only events with the same source and type share one, and everybody who may read an event
- * can also read and prove its entry.
+ * Which events may share a batch entry, on a ledger before protocol version 3. Readers can be limited to some sources and types,
+ * and see an entry only if they may see all of its events. So by default only events with the same source and type share one,
+ * and everybody who may read an event can also read and prove its entry.
  */
 
 /** The scope of a sender, as patterns. */

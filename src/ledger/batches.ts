@@ -1,6 +1,6 @@
 /**
- * Distributes events to entries. Each entry costs a signature, and checks on every node, so as many events as possible share
- * one.
+ * Distributes events to signed groups, or before protocol version 3 to batch entries. Each costs a signature, and checks on every
+ * node, so as many events as possible share one.
  */
 import { utf8 } from '../bytes.ts'
 import type { JsonObject } from '../json.ts'
@@ -50,6 +50,29 @@ export class Batch<T> {
     this.#bytes = sum
     return true
   }
+}
+
+/**
+ * Splits events into runs that can share a signature: as a group, or else as a batch entry. All keep their order.
+ * @param room bytes for the attributes that each event still lacks
+ */
+export function inRuns<T extends JsonObject>(events: readonly T[], hasGroups: boolean, room = 0): T[][] {
+  const runs: Batch<T>[] = []
+  for (const event of events) {
+    const name = JSON.stringify([event.source, event.id])
+    const bytes = utf8(JSON.stringify(event)).length + room
+    const last = runs.at(-1)
+    const mayJoin = last && (hasGroups || audienceOf(last.events[0]!) === audienceOf(event))
+    if (mayJoin && last.add(event, name, bytes)) continue
+    runs.push(new Batch<T>(hasGroups ? GROUP_CAPACITY : BATCH_CAPACITY))
+    runs.at(-1)!.add(event, name, bytes)
+  }
+  return runs.map((run) => run.events)
+}
+
+/** The events of each group, in their order, with room for the attributes that are filled in later. */
+export function inGroups<T extends JsonObject>(events: readonly T[]): T[][] {
+  return inRuns(events, true, FILLED_IN_BYTES)
 }
 
 /**

@@ -5,6 +5,7 @@ import { existsSync } from 'node:fs'
 import { mkdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { ClusterStatus, NodeStatus, Submission } from '../../node/api/results.ts'
+import { connect } from '../../node/client/index.ts'
 import { createClient } from '../../node/client/transport.ts'
 import { type Ended, qat, scratch, untilPrinted } from '../cli/run-qat.ts'
 import {
@@ -141,6 +142,16 @@ describe('an observer', function () {
     const entry = envelopeJson(await signedEvent(cluster.submitter))
     const submitted = await createClient(second).call<Submission>('entry.submit', { entry, wait: 'final' })
     assert.equal(submitted.status, 'final')
+    const ledger = await connect({ rpc: second, signer: cluster.submitter })
+    const events = [event(), event({ type: 'com.example.test' })]
+    const [one, other] = await ledger.record(events)
+    const leaf = await createClient(second).call('entry.get', { id: other.id })
+    assert.deepEqual([leaf.index, leaf.entry.signatures[0].group.size], [one.index + 1, 2])
+    const again = await ledger.record([...events, event()])
+    assert.deepEqual(
+      again.map(({ duplicate }) => duplicate),
+      [true, true, false],
+    )
     const { nodes, ready } = await createClient(second).call<ClusterStatus>('cluster.status')
     assert.deepEqual(ready, { reads: true, entries: true, final: true })
     assert.deepEqual(

@@ -111,14 +111,14 @@ describe('a gateway in front of the nodes', function () {
     assert.equal(await post(99), 202)
     await until(async () => (await recorded()).length === before + 1)
   })
-  it('loses no event that shares an entry with one that the ledger has', async () => {
+  it('loses no event that shares a group with one that the ledger has', async () => {
     const before = (await recorded()).length
     const answers = await Promise.all([200, 99, 201, 202, 99, 203].map((id) => post(id)))
     assert.deepEqual(new Set(answers), new Set([202]))
     await until(async () => (await recorded()).length === before + 4)
   })
 
-  it('signs events of several sources as one entry, if their webhook allows mixed batches', async () => {
+  it('signs events of several sources as one group, even if their webhook allows mixed batches', async () => {
     const events = ['a', 'b'].map((name) =>
       event({ source: `https://github.com/acme/${name}`, subject: 'mixed' }),
     )
@@ -131,7 +131,10 @@ describe('a gateway in front of the nodes', function () {
     const { entries } = await cluster.call<{ entries: EntryView[] }>('bravo', 'entry.query', {
       subject: 'mixed',
     })
-    assert.equal(entries.length, 1)
+    assert.deepEqual(
+      entries.map(({ entry }) => entry.signatures[0].group.size),
+      [2, 2],
+    )
   })
 
   it('records a second delivery with the key of an earlier one, and nothing for a replay', async () => {

@@ -72,10 +72,10 @@ decrypt it, and it can be erased later. --seal-rules or QAT_SEAL_RULES selects
 the fields with a rules file:
   [{"source":"//shop*","seal":["data.email"],"dataSubject":"data.customer"}]
 
-Batches: a batch is split into several entries if it is large or mixes sources
-or types. Events of one source and type keep their order. --timeout applies to
-the whole batch, and unsent entries stay in the spool. Numbers are recorded
-exactly as written.
+Batches: the events share signatures, but each gets its own entry and result.
+Before protocol version 3, events of one source and type share entries. Events
+of one source and type keep their order. --timeout applies to the whole batch,
+and unsent events stay in the spool. Numbers are recorded exactly as written.
 
 CSV: the first row names the columns. id, source, type, subject and time set
 those attributes, and data may hold JSON. Any other column becomes a text field
@@ -172,7 +172,7 @@ function sayOnSignal(message: () => string): () => void {
 async function contentsOf(options: Options): Promise<Content[]> {
   if (options.inToto !== undefined) return [{ statement: await statementOf(options.inToto, options) }]
   try {
-    return (await readEvents(options)).map((events) => ({ events }))
+    return [{ events: await readEvents(options) }]
   } catch (error) {
     if (options.file && error instanceof OperationError && error.code === 'file')
       await recordUnopened(String(error.facts.path), options)
@@ -184,7 +184,7 @@ async function contentsOf(options: Options): Promise<Content[]> {
 async function recordUnopened(path: string, { seal, dataSubject, ...options }: Options): Promise<void> {
   if ((options.key ?? options.token ?? options.oidc) === undefined) return
   try {
-    const contents = (await unopenedEvents(options, path)).map((events) => ({ events }))
+    const contents = [{ events: await unopenedEvents(options, path) }]
     const deliveries = await deliver(contents, options, { startMs: startedMs() })
     const other = deliveries.find(({ outcome }) => outcome !== 'recorded')
     if (other?.outcome === 'refused') throw other.reason

@@ -2,12 +2,10 @@
 import type { Signer } from '../../../src/crypto/suite.ts'
 import { QatError } from '../../../src/errors.ts'
 import type { JsonObject } from '../../../src/json.ts'
-import { inBatches } from '../../../src/ledger/batches.ts'
 import { fillIn } from '../../../src/ledger/filled-in.ts'
 import { reached } from '../../api/stages.ts'
 import { contextOfCall } from '../../capture/context/call-context.ts'
 import { checkEvent, completeEvent } from '../../client/complete-event.ts'
-import { inGivenOrder } from '../../client/content.ts'
 import { Recorder } from '../../client/recorder.ts'
 import type { Target } from '../../client/rpc.ts'
 import { OperationError } from '../../platform/operation-error.ts'
@@ -60,10 +58,8 @@ export function gateRecorder({ target, signer, secretEnv, limitMs }: Recording):
   const policy = { isPatient: true, onConflict: 'reject-event', onUnknownKey: 'reject' } as const
   const recorder = new Recorder({ signer, secretEnv, policy })
   return async (events) => {
-    const batches = inBatches(events)
-    const contents = batches.map((batch) => ({ events: batch }))
-    const results = await recorder.send(contents, { target, wait: 'final', limitMs })
-    return inGivenOrder(events, batches, results).map(({ event, verdict }) => {
+    const { results } = await recorder.record(events, undefined, { target, wait: 'final', limitMs })
+    return results.map(({ event, verdict }) => {
       if (verdict instanceof QatError) throw verdict
       if (reached(verdict, 'final')) return { event, id: verdict.id, index: verdict.index! }
       throw new OperationError(

@@ -6,6 +6,7 @@ import type { PublicKey } from '../../../src/crypto/suite.ts'
 import { RefusedError } from '../../../src/errors.ts'
 import type { JsonObject } from '../../../src/json.ts'
 import { type Entry, entryFromJson, signatureCheck, verifyAll } from '../../../src/ledger/entry.ts'
+import { leavesOf, wholeGroup } from '../../../src/ledger/group.ts'
 import { keyRecordId, READER_GROUPS_MAX, readKeyRecord } from '../../../src/ledger/key-record.ts'
 import { memberFromJson } from '../../../src/ledger/member.ts'
 import { BundleFiles, Envelope, Hash, Index } from '../../api/results.ts'
@@ -81,6 +82,7 @@ export function vaultMethods(
           maxItems: KEYS_MAX,
         }),
         entry: Type.Optional(Envelope),
+        events: Type.Optional(s.EventLeaves),
       }),
       result: Type.Object({
         erased: Type.Array(Hash, {
@@ -90,11 +92,14 @@ export function vaultMethods(
       needs: 'nothing',
       errors: ['unauthorized', 'forbidden', 'refused', 'malformed', 'not-found', 'unavailable'],
       waits: true,
-      async handle({ keys, entry }, context) {
+      async handle({ keys, entry, events }, context) {
         const records = keys.map(readKeyRecord)
-        // Either a token may submit, or the sender has signed an entry that names the keys.
+        // Either a token may submit, or the sender has signed an entry or a group that names the keys.
         if (entry === undefined || isAllowed(context.visitor(), 'submit')) demand(context.visitor(), 'submit')
-        else await submitters.check(entryFromJson(entry), records.map(keyRecordId))
+        else {
+          const signed = events ? wholeGroup([...events, entry].map(entryFromJson)) : entryFromJson(entry)
+          await submitters.check(signed, records.map(keyRecordId))
+        }
         return { erased: await vault.keep(records) }
       },
     }),
@@ -166,15 +171,16 @@ class SubmitterKeys {
     this.#kernel = kernel
   }
 
-  /** Throws RefusedError unless a submitter of this ledger has signed the entry, and it names these keys. */
-  async check({ envelope }: Entry, ids: readonly string[]): Promise<void> {
+  /** Throws RefusedError unless a submitter of this ledger has signed the entry or group, and it names these keys. */
+  async check(entry: Entry, ids: readonly string[]): Promise<void> {
+    const { envelope } = entry
     const [signature] = envelope.signatures
     const signer = this.#submitters().get(signature!.keyid)
     if (!signer) throw new RefusedError('unknown-key', 'No submitter of this ledger has signed the entry.')
     if (!(await verifyAll(opensslSuite, [signatureCheck(envelope, 0, signer)])))
       throw new RefusedError('bad-signature', 'The signature of the entry does not verify.')
-    const payload = new TextDecoder().decode(envelope.payload)
-    if (!ids.every((id) => payload.includes(id)))
+    const payloads = leavesOf(entry).map((leaf) => new TextDecoder().decode(leaf.envelope.payload))
+    if (!ids.every((id) => payloads.some((payload) => payload.includes(id))))
       throw new RefusedError('not-permitted', 'The entry has no field that is encrypted with this key.')
   }
 

@@ -86,7 +86,7 @@ export const WebhooksConfig = Type.Object(
             mixedBatches: Type.Optional(
               Type.Boolean({
                 default: false,
-                description: 'Let its events of different sources and types share entries',
+                description: 'Before protocol version 3: batch its events of different sources and types',
               }),
             ),
             fields: Type.Optional(

@@ -1,11 +1,13 @@
 /**
- * Hands the deliveries in the inbox to the ledger, those of one source in the order in which they came. Events of one source
- * and type share entries, and with mixed batches all events of a webhook. So the more of them wait, the fewer entries they need.
+ * Hands the deliveries in the inbox to the ledger, those of one source in the order in which they came. All that wait share
+ * groups. Before protocol version 3, events of one source and type share entries, and with mixed batches all events of a webhook.
  */
 
 import { errorCode, errorMessage } from '../../../src/errors.ts'
 import type { JsonObject } from '../../../src/json.ts'
 import { audienceOf } from '../../../src/ledger/audience.ts'
+import { GROUP_RULES } from '../../../src/ledger/rules.ts'
+import { GROUP_EVENTS_MAX } from '../../../src/limits.ts'
 import { type Answer, type Decision, type WritePolicy, writeAll } from '../../api/write-loop.ts'
 import type { Kernel } from '../../kernel/kernel.ts'
 import { Backoff } from '../../platform/backoff.ts'
@@ -20,10 +22,10 @@ import { isRepeated } from './repeated.ts'
 /** Deliveries that are handed over together. */
 const ROUND_BYTES_MAX = 2_097_152
 /**
- * Each block costs all nodes work, while senders wait for their answers. So after many entries, events gather for longer,
+ * Each block costs all nodes work, while senders wait for their answers. So after many signatures, events gather for longer,
  * and the entries of all sources go out together.
  */
-const PAUSE_MS = { perEntry: 100, max: 2_000 }
+const PAUSE_MS = { perSignature: 100, max: 2_000 }
 /** While the ledger takes nothing. */
 const TROUBLE_MS = { min: 250, max: 10_000, random: Math.random }
 /** For a delivery that the ledger refuses. A change of members may permit it. */
@@ -34,7 +36,7 @@ const TIMEOUT_MS = 10_000
 
 export interface RecorderPorts extends Pick<Kernel, 'clock' | 'logger'> {
   readonly intake: Pick<Kernel['intake'], 'submitEvents'>
-  readonly reader: Pick<Kernel['reader'], 'entry'>
+  readonly reader: Pick<Kernel['reader'], 'entry' | 'view'>
 }
 
 /** One event of a delivery. */
@@ -131,8 +133,10 @@ export class Recorder {
       for (const run of runs) done.push(...(await this.#write(run, entries, signal)))
       if (done.length > 0) await this.#remove(done)
     }
-    await Promise.all([...runsOf(due)].map(record))
-    return Math.min(PAUSE_MS.max, PAUSE_MS.perEntry * entries.size)
+    const hasGroups = this.#kernel.reader.view().cluster.rules >= GROUP_RULES
+    await Promise.all(hasGroups ? [record([due])] : [...runsOf(due)].map(record))
+    const signatures = hasGroups ? Math.ceil(entries.size / GROUP_EVENTS_MAX) : entries.size
+    return Math.min(PAUSE_MS.max, PAUSE_MS.perSignature * signatures)
   }
 
   /** Returns the deliveries that the ledger has whole, and adds the ids of their entries to `entries`. */
@@ -234,7 +238,7 @@ function factsOf({ delivery, event }: Item, error: unknown) {
   return { from: delivery.sender.name, code: errorCode(error), error: errorMessage(error), event: event.id }
 }
 
-/** For each source: runs of deliveries that may share entries. */
+/** For each source: runs of deliveries that may share batch entries. */
 function runsOf(deliveries: readonly Kept[]): Iterable<readonly (readonly Kept[])[]> {
   const sources = new Map<unknown, Kept[][]>()
   for (const delivery of deliveries) {

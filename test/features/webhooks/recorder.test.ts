@@ -35,6 +35,7 @@ describe('a node that takes webhooks', () => {
   let isReadable: boolean
   let running: Promise<void>
   let recorder: Recorder
+  let rules: number
 
   const kernel = () => ({
     clock,
@@ -50,6 +51,7 @@ describe('a node that takes webhooks', () => {
         }),
     },
     reader: {
+      view: () => ({ cluster: { rules } }),
       entry: async () => {
         if (!isReadable) throw new ServiceError('not-found', 'This node does not have the entry yet.')
         return { id: HASH, status: 'final' as const, entry: entryWith }
@@ -76,6 +78,7 @@ describe('a node that takes webhooks', () => {
   }
 
   beforeEach(async () => {
+    rules = 3
     kv = memoryKv()
     clock = new ManualClock()
     recorded = []
@@ -96,6 +99,21 @@ describe('a node that takes webhooks', () => {
     await passes(250)
     assert.deepEqual([recorded, kv.map.size, inbox.size], [['1'], 0, 0])
   })
+
+  for (const [version, expected] of [
+    [2, ['1']],
+    [3, ['1', '2']],
+  ] as const) {
+    it(`hands over ${expected.length} of two types of a source at once under protocol version ${version}`, async () => {
+      await stop()
+      rules = version
+      reached = 'pending'
+      for (const id of ['1', '2']) await post(delivery(id, '/a', `type ${id}`))
+      await start()
+      await passes(250)
+      assert.deepEqual(recorded, expected)
+    })
+  }
 
   it('keeps events over a restart as they were, with the spelling of numbers and the time at which they came', async () => {
     await stop()

@@ -197,7 +197,9 @@ async function placesIn(spool: string, target: Options, fromMs = 0): Promise<Sub
 
 function eventsOf({ entry }: EntryView): JsonObject[] {
   const { payloadType } = entry
-  return payloadType === PAYLOAD_TYPES.event || payloadType === PAYLOAD_TYPES.batch ? eventsIn({ entry }) : []
+  return payloadType === PAYLOAD_TYPES.event || payloadType === PAYLOAD_TYPES.batch
+    ? eventsIn({ signed: [{ entry }] })
+    : []
 }
 
 function print(verdict: Verdict, json: boolean): void {

@@ -3,14 +3,16 @@
 import { keyId } from '../../../../src/crypto/keys.ts'
 import type { Signer } from '../../../../src/crypto/suite.ts'
 import { formatInstant, type JsonObject } from '../../../../src/json.ts'
-import { inBatches } from '../../../../src/ledger/batches.ts'
+import { inBatches, inGroups } from '../../../../src/ledger/batches.ts'
 import { fillIn } from '../../../../src/ledger/filled-in.ts'
+import { leavesOf } from '../../../../src/ledger/group.ts'
 import { chainEvents } from '../../../../src/ledger/spool-chain.ts'
 import type { Submission } from '../../../api/results.ts'
+import { askGroupSupport } from '../../../client/group-support.ts'
 import { NodeList } from '../../../client/nodes.ts'
 import type { Target } from '../../../client/rpc.ts'
 import { queuesFor, sendAll } from '../../../client/send-all.ts'
-import { envelopeJson, signEvents } from '../../../client/sign-input.ts'
+import { signAll, signEvents, submittable } from '../../../client/sign-input.ts'
 import { SpoolSender } from '../../../client/spool-sender.ts'
 import type { SubmitPolicy } from '../../../client/submitter.ts'
 import type { EventAnswer, Principal } from '../../../kernel/service.ts'
@@ -56,6 +58,8 @@ interface Written extends Appended {
 
 /** Limits one round: a node that hangs must hold back neither the other nodes nor the end of this process. */
 const ROUND_MS = 10_000
+/** Senders wait while a node is asked for its protocol version. */
+const VERSION_MS = 250
 const RETRY_MS = { min: 500, max: 2_000, random: Math.random }
 /**
  * Entries have events of several senders, who were told that their events are safe. So a conflict of one must not harm the
@@ -73,10 +77,12 @@ export class Forwarder {
   /** One at a time, because each event names the one before it. */
   readonly #writes = new SerialQueue()
   readonly #written: Wakeup
+  readonly #nodes: NodeList
 
   constructor(options: ForwarderOptions) {
     this.#options = options
     this.#written = new Wakeup(options.clock)
+    this.#nodes = new NodeList(options.nodes)
   }
 
   /** Signs the events. Answers when they are on the disk, for each of them. Throws SpoolError. */
@@ -118,39 +124,52 @@ export class Forwarder {
     return promise
   }
 
-  /** Events that came during the last write share entries. */
+  /** Events that came during the last write share signatures. */
   async #writeAll(): Promise<void> {
     const waiting = new Map(this.#waiting.splice(0).map((each) => [fillIn(each.event, each.auth), each]))
-    for (const events of inBatches([...waiting.keys()], (event) => waiting.get(event)!.sender)) {
-      await this.#write(events.map((event) => waiting.get(event)!))
+    const all = [...waiting.keys()]
+    const { spool, nodes } = this.#options
+    const target = { rpc: nodes[0]!, nodes: new NodeList([this.#nodes.current]) }
+    const hasGroups =
+      all.length > 1 ? (await askGroupSupport(target, spool, VERSION_MS))?.hasGroups : undefined
+    for (const events of hasGroups ? inGroups(all) : inBatches(all, (event) => waiting.get(event)!.sender)) {
+      await this.#write(
+        events.map((event) => waiting.get(event)!),
+        hasGroups,
+      )
     }
   }
 
-  async #write(waiting: readonly Waiting[]): Promise<void> {
+  async #write(waiting: readonly Waiting[], hasGroups: boolean | undefined): Promise<void> {
     const { spool, ledger, signer, nodes, clock } = this.#options
     const events = waiting.map(({ event }) => event)
-    let id = ''
+    let ids: readonly string[] = []
     let file: Appended
     try {
       file = await spool.append({ rpc: nodes[0]!, key: keyId(signer.publicKey) }, async (last, queue) => {
         const chained = chainEvents(events, queue, last, formatInstant(clock.now()))
         const stamped = chained.events.map((event, i) => fillIn(event, waiting[i]!.auth))
-        const entry = await signEvents(stamped, ledger, signer)
-        id = entry.id
-        return { last: chained.last, waiting: { entry: envelopeJson(entry) } }
+        // Only here may a batch be mixed.
+        const entries =
+          hasGroups === false
+            ? [await signEvents(stamped, ledger, signer)]
+            : await signAll(stamped, ledger, signer, hasGroups)
+        ids = entries.flatMap(leavesOf).flatMap(({ id, claims }) => claims.map(() => id))
+        return { last: chained.last, waiting: { signed: entries.map(submittable) } }
       })
     } catch (error) {
       for (const { reject } of waiting) reject(error)
       return
     }
-    for (const { resolve } of waiting) resolve({ ...file, submission: { id, status: 'pending' } })
+    for (const [i, { resolve }] of waiting.entries())
+      resolve({ ...file, submission: { id: ids[i]!, status: 'pending' } })
     this.#written.notify()
   }
 
   /** Sends what waits until `signal` aborts. */
   async run(signal: AbortSignal): Promise<void> {
     const { logger } = this.#options
-    const nodes = new NodeList(this.#options.nodes)
+    const nodes = this.#nodes
     const target: Target = {
       rpc: nodes.current,
       nodes,
