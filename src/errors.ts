@@ -147,6 +147,11 @@ export function errorCode(error: unknown): string {
   return error instanceof QatError ? error.code : 'internal'
 }
 
+/** The message of an error in reading what a ledger has written. A later protocol version may have more fields. */
+export function withUpgradeAdvice({ code, message }: QatError): string {
+  return code === 'unknown-field' ? `${message} If a newer release wrote it, upgrade.` : message
+}
+
 /** The message of any thrown value. */
 export function errorMessage(error: unknown): string {
   return error instanceof Error ? error.message : String(error)

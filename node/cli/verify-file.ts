@@ -179,7 +179,7 @@ function unconfirmed(input: string, { code: step, reason }: Refusal, trusted: st
   return new OperationError('not-judged', message, { step, unfit: UNCONFIRMED[step] })
 }
 
-/** The proof may be valid, but this policy, key file or clock cannot decide it. */
+/** The proof may be valid, but this policy, key file, clock or release cannot decide it. */
 function notJudged(
   dir: string,
   { code: step, reason }: Refusal,
@@ -193,6 +193,7 @@ function notJudged(
   const sentences = {
     policy: `The policy ${policy} cannot decide the proof in ${dir}. ${reason} Use the policy from the time of the proof${older}, or get a proof for this policy: qat prove ID --policy ${policy}${tree}`,
     keys: `The proof in ${dir} matches the policy ${policy}, but ${keys} lacks the key that signed the entry. ${reason}`,
+    release: `The proof in ${dir} needs a newer release of qat. ${reason}`,
     clock: `The proof in ${dir} does not fit this machine's clock, which says ${formatInstant(Date.now())}. ${reason} If the clock is behind, correct it and verify again.`,
   }
   return new OperationError('not-judged', `Nothing is verified. ${sentences[unfit]}`, { step, unfit })

@@ -170,6 +170,7 @@ function unusable(why: string, step?: string): OperationError {
 const UNDECIDED = {
   policy: 'The policy cannot decide the proof: it is for another ledger or another period.',
   keys: 'None of the given keys has signed the entry.',
+  release: 'The proof needs a newer release of this package.',
   clock: "The proof does not fit this machine's clock.",
 } as const
 

@@ -125,7 +125,7 @@ export function codeOf({
 
 /**
  * Verifies a proof that a node has sent for the entries `ids`. Throws
- * OperationError `verification-failed`.
+ * OperationError `verification-failed`, or `not-judged` if it needs a newer release.
  * @param onProven gets each verified entry, and throws if it is not what the caller has asked for
  */
 export async function checkReceived(
@@ -134,7 +134,9 @@ export async function checkReceived(
   how: Omit<Verifying, 'refuse' | 'keys'>,
   onProven?: (proven: Proven) => void,
 ): Promise<VerifiedLeaves> {
-  const verified = await verifyProof(bundles, { ...how, refuse: ({ reason }) => unverified(reason) })
+  const refuse = ({ code: step, reason, unfit }: Refusal) =>
+    unfit === 'release' ? new OperationError('not-judged', reason, { step, unfit }) : unverified(reason)
+  const verified = await verifyProof(bundles, { ...how, refuse })
   const left = new Set(ids)
   for (const { proven } of verified.leaves) {
     onProven?.(proven)

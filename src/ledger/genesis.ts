@@ -78,7 +78,7 @@ export const FOUNDING_LIMITS: GenesisParameters['limits'] = foundingLimits(RULES
 const FOUNDING_RULES_MAX = 255
 
 /** The protocol version of block 1. */
-function foundingRules({ blockBytes }: GenesisParameters['limits']): number {
+export function foundingRules({ blockBytes }: GenesisParameters['limits']): number {
   const excess = blockBytes - DEFAULT_LIMITS.blockBytes
   return excess > 1 && excess <= FOUNDING_RULES_MAX ? excess : 1
 }

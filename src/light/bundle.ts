@@ -1,6 +1,6 @@
 /** A proof bundle: the files that prove one entry offline to a verifier that trusts the policy. */
 import { utf8 } from '../bytes.ts'
-import { FormatError } from '../errors.ts'
+import { FormatError, withUpgradeAdvice } from '../errors.ts'
 import { decodeEnvelope, type Envelope } from '../ledger/dsse.ts'
 import {
   ENTRY_BYTES_MAX,
@@ -146,7 +146,7 @@ export function inPart<T>(part: keyof Bundle, read: () => T): T {
 /** Adds `part` to the facts of a FormatError. Returns other errors unchanged. */
 export function ofPart(part: keyof Bundle, error: unknown): unknown {
   if (!(error instanceof FormatError)) return error
-  return new FormatError(error.code, error.message, { ...error.facts, part }, { cause: error })
+  return new FormatError(error.code, withUpgradeAdvice(error), { ...error.facts, part }, { cause: error })
 }
 
 /** Throws FormatError too-large if a file is larger than any valid one. Call it before parsing. */

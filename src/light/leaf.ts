@@ -2,7 +2,7 @@
 
 import { keyId } from '../crypto/keys.ts'
 import type { PublicKey, SignatureSuite } from '../crypto/suite.ts'
-import { RefusedError } from '../errors.ts'
+import { errorCode, isSendersFault, RefusedError } from '../errors.ts'
 import { decodeChange } from '../ledger/change.ts'
 import { decodeEnvelope, type Envelope } from '../ledger/dsse.ts'
 import { signatureCheck, verifyAll } from '../ledger/entry.ts'
@@ -12,6 +12,7 @@ import { readParameters } from '../ledger/genesis.ts'
 import { decodeGroupStatement } from '../ledger/group-statement.ts'
 import { decodeMember } from '../ledger/member.ts'
 import { PAYLOAD_TYPES } from '../ledger/payload-types.ts'
+import { RULES } from '../ledger/rules.ts'
 import { decodeSeal } from '../ledger/seal.ts'
 
 /** An event leaf is an `entry`, and the signature leaf of its group is a `group`. */
@@ -57,6 +58,22 @@ export function readLeaf(bytes: Uint8Array): Leaf {
       return { kind: 'decision', envelope, claims: readClaims(payloadType, payload) }
     default:
       return { kind: 'entry', envelope, claims: readClaims(payloadType, payload) }
+  }
+}
+
+/**
+ * Like `readLeaf`, for a leaf of a certified tree. Throws RefusedError unknown-rules if a later protocol version may
+ * explain why it cannot be read.
+ * @param rules the latest version that verified leaves show for its ledger
+ */
+export function readCertifiedLeaf(bytes: Uint8Array, rules: number): Leaf {
+  try {
+    return readLeaf(bytes)
+  } catch (cause) {
+    const isLater = rules > RULES || errorCode(cause) === 'unknown-payload-type'
+    if (!isLater || !isSendersFault(cause)) throw cause
+    const message = `The entry is in the ledger, but this release cannot read it: it supports protocol versions up to ${RULES}. Upgrade, and verify again.`
+    throw new RefusedError('unknown-rules', message, { known: RULES }, { cause })
   }
 }
 

@@ -7,7 +7,7 @@
  */
 import { fromUtf8, toHex, utf8 } from '../bytes.ts'
 import { keyId } from '../crypto/keys.ts'
-import { FormatError } from '../errors.ts'
+import { FormatError, withUpgradeAdvice } from '../errors.ts'
 import { array, canonicalJson, count, fields, type Json, parseCanonicalJson } from '../json.ts'
 import { decodeChange } from '../ledger/change.ts'
 import { decodeEnvelope, type Envelope, envelopeToJson, groupPlaceOf, respell } from '../ledger/dsse.ts'
@@ -97,6 +97,15 @@ export function proofSetOf({ entry, proof, records }: Bundle): Uint8Array {
 
 /** Reads what `encodeProofSet` writes and nothing else. Throws FormatError. */
 export function decodeProofSet(bytes: Uint8Array): ProofSet {
+  try {
+    return readSet(bytes)
+  } catch (cause) {
+    if (!(cause instanceof FormatError)) throw cause
+    throw new FormatError(cause.code, withUpgradeAdvice(cause), cause.facts, { cause })
+  }
+}
+
+function readSet(bytes: Uint8Array): ProofSet {
   const found = fields(parseCanonicalJson(bytes, PROOF_SET_BYTES_MAX), 'The proof set', [
     'certificate',
     'entries',

@@ -21,6 +21,7 @@ import { decodeSeal, hash, type Seal } from '../ledger/seal.ts'
 import { GROUP_EVENTS_MAX, PROOF_HASHES_MAX, RECORDS_BYTES_MAX } from '../limits.ts'
 import { leafHash } from '../merkle/hash.ts'
 import { verifyInclusion } from '../merkle/verify.ts'
+import type { Checkpoint } from '../notes/checkpoint.ts'
 import { checkSignatures } from './leaf.ts'
 
 const EVENT_PATH_MAX = Math.ceil(Math.log2(GROUP_EVENTS_MAX))
@@ -154,8 +155,6 @@ function checkSubmitter(member: ReturnType<typeof decodeMember> | undefined): Su
 export interface ProvenPlace {
   readonly origin: string
   readonly index: number
-  readonly size: number
-  readonly root: Uint8Array
   /** The entry's leaf hash. */
   readonly hash: Uint8Array
   readonly envelope: Envelope
@@ -163,8 +162,16 @@ export interface ProvenPlace {
   readonly claims: readonly Claim[]
 }
 
+/** Verifies that the records are leaves of the certified tree. Throws ProofError. */
+export function verifyRecordPaths({ genesis, group, seal, submitter }: Records, tree: Checkpoint): void {
+  verifyPlaced(genesis, 'genesis', tree)
+  verifyPlaced(seal, 'seal', tree)
+  if (group) verifyPlaced(group, 'signature leaf', tree)
+  if (submitter) verifyPlaced(submitter, "submitter's record", tree)
+}
+
 /**
- * Verifies that the records are leaves of the certified tree and belong to this entry, that its submitter was
+ * Verifies that records which have passed `verifyRecordPaths` belong to this entry, that its submitter was
  * allowed to log it, and the submitter's signature. It relies on the validators for the time of the seal. It cannot
  * know whether a later change removed or replaced the submitter's record before the entry: a prover can choose an old
  * record of the same key. Throws ProofError and RefusedError.
@@ -176,8 +183,6 @@ export async function verifyRecords(
 ): Promise<void> {
   const { genesis, seal, submitter } = records
   const { origin, index, envelope, claims } = place
-  verifyPlaced(genesis, 'genesis', place)
-  verifyPlaced(seal, 'seal', place)
   const { firstIndex, count, ledger } = seal.seal
   if (ledger !== origin || genesis.parameters.ledger !== origin) throw otherLedger()
   const isLast = seal.index === firstIndex + count
@@ -192,7 +197,6 @@ export async function verifyRecords(
   }
   const signed = verifyGroup(records, place)
   if (!submitter) return
-  verifyPlaced(submitter, "submitter's record", place)
   const { record } = submitter
   if (submitter.ledger !== undefined && submitter.ledger !== origin) throw otherLedger()
   const [signature, ...others] = signed.signatures
@@ -214,7 +218,6 @@ function verifyGroup({ group, seal }: Records, place: ProvenPlace): Envelope {
   if (!claimed && !group) return envelope
   if (!claimed || !group)
     throw new ProofError('wrong-group', 'The records must have a group for an event leaf, and only then.')
-  verifyPlaced(group, 'signature leaf', place)
   const { ledger, root, size } = group.statement
   if (ledger !== origin) throw otherLedger()
   const { first, signature } = groupRange(index, claimed)
@@ -232,7 +235,7 @@ function verifyGroup({ group, seal }: Records, place: ProvenPlace): Envelope {
   return group.envelope
 }
 
-function verifyPlaced({ index, leaf, path }: PlacedLeaf, what: string, { size, root }: ProvenPlace): void {
+function verifyPlaced({ index, leaf, path }: PlacedLeaf, what: string, { size, root }: Checkpoint): void {
   try {
     verifyInclusion({ index, size, leafHash: leafHash(leaf), path, root })
   } catch (cause) {

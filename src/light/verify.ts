@@ -7,6 +7,7 @@ import { errorCode, errorMessage, FormatError, ProofError, RefusedError } from '
 import { formatInstant } from '../json.ts'
 import { groupPlaceOf } from '../ledger/dsse.ts'
 import type { Claim } from '../ledger/event.ts'
+import { foundingRules } from '../ledger/genesis.ts'
 import type { Member } from '../ledger/member.ts'
 import { CLOCK_SKEWS_MAX, VERIFIER_SKEW_MS } from '../limits.ts'
 import { leafHash } from '../merkle/hash.ts'
@@ -27,9 +28,9 @@ import {
   type ReadBundle,
   readBundle,
 } from './bundle.ts'
-import { checkSignatures, type EntrySignature, type LeafKind, readLeaf } from './leaf.ts'
+import { checkSignatures, type EntrySignature, type Leaf, type LeafKind, readCertifiedLeaf } from './leaf.ts'
 import { type Effect, policySequence } from './next-policy.ts'
-import { type Records, verifyRecords } from './records.ts'
+import { type Records, verifyRecordPaths, verifyRecords } from './records.ts'
 import { signedFirst } from './signed-first.ts'
 import { type FollowedChange, followChanges, type PolicyUpdate } from './updates.ts'
 import { type AsOf, asOf } from './view-age.ts'
@@ -182,12 +183,12 @@ export const PHASES = ['files', 'certificate', 'place', 'records', 'keys'] as co
 export type Phase = (typeof PHASES)[number]
 
 /** The verifier's own inputs to the verification. */
-export type Means = 'policy' | 'keys' | 'clock'
+export type Means = 'policy' | 'keys' | 'clock' | 'release'
 
 /**
  * `code` is that of a QatError, and `reason` is a sentence for people. `part` names a file that is not in its
  * format: it is damaged, or of another kind, and nothing was verified. `unfit` means that the proof may be valid
- * with another policy, other keys or another clock. Without both, the proof is false.
+ * with another policy, other keys, another clock or a newer release. Without both, the proof is false.
  */
 export interface Refusal {
   readonly ok: false
@@ -205,6 +206,7 @@ const UNFIT: Readonly<Record<string, Means>> = {
   'stale-change': 'policy',
   'unknown-key': 'keys',
   'after-now': 'clock',
+  'unknown-rules': 'release',
 }
 
 /** Which input of the verifier may be the cause of an error with this code. Undefined if the error shows a false proof. */
@@ -277,7 +279,7 @@ async function prove(
   const given = await verifyCertificate(suite, policy, proof.checkpoint).catch((error: unknown) => {
     throw ofPart('proof', error)
   })
-  const leaf = await verifyLeaf(suite, bundle.entry, read, given.checkpoint, enter)
+  const leaf = await verifyLeaf(suite, bundle.entry, read, given.checkpoint, enter, followed)
   const certificate = withPossibleTimes(policy, given, possibleTimes(records, options.now))
   const { early, recordedBy } = signedFirst(policy, certificate)
 
@@ -327,7 +329,7 @@ async function followOnce(
   return changes
 }
 
-type PlacedEntry = ReturnType<typeof readLeaf> & { readonly hash: Uint8Array }
+type PlacedEntry = Leaf & { readonly hash: Uint8Array }
 
 /** Verifies that the entry and its records are leaves of this tree, and reads the entry. */
 export async function verifyLeaf(
@@ -336,12 +338,16 @@ export async function verifyLeaf(
   { proof: { index, path }, records }: ReadBundle,
   tree: Checkpoint,
   enter: Enter,
+  followed: readonly FollowedChange[] = [],
 ): Promise<PlacedEntry> {
   enter('place')
   const hash = leafHash(entry)
   verifyInclusion({ ...tree, index, leafHash: hash, path })
   enter('records')
-  const leaf = readLeaf(entry)
+  if (records) verifyRecordPaths(records, tree)
+  const founded = records?.genesis.index === 0 ? foundingRules(records.genesis.parameters.limits) : 1
+  const rules = followed.reduce((latest, { change }) => Math.max(latest, change.rules ?? 0), founded)
+  const leaf = readCertifiedLeaf(entry, rules)
   if (records) await verifyRecords(suite, records, { ...tree, ...leaf, index, hash })
   return { ...leaf, hash }
 }

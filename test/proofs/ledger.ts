@@ -134,6 +134,8 @@ export interface Place {
   genesis?: number
   seal?: number
   submitter?: number
+  /** The signature leaf. */
+  group?: number
 }
 
 /** The index of the genesis record of the submitter `ci`. */
@@ -260,7 +262,14 @@ export class Tree {
     const { index, ...records } = place
     const placed = Object.entries(records)
       .filter(([, at]) => at !== undefined)
-      .map(([name, at]) => [name, { ...this.placed(at), path: path(at, this.leaves).map(hex) }])
+      .map(([name, at]) => [
+        name,
+        {
+          ...this.placed(at),
+          path: path(at, this.leaves).map(hex),
+          ...(name === 'group' && { eventPath: this.eventPath(index) ?? ['0'.repeat(64)] }),
+        },
+      ])
     const content = {
       [ENTRY]: this.leaves[index]!,
       [PATH]: this.tlogProof(index, lines),
@@ -283,7 +292,7 @@ export class Tree {
     const set = {
       certificate: this.certificate(lines),
       entries: places.map(({ index }) => index),
-      leaves: indexes.map((at) => this.placed(at)),
+      leaves: indexes.map((at) => ({ ...this.placed(at), eventPath: this.eventPath(at) })),
       subtrees: subtrees(0, this.leaves.length),
     }
     return {
@@ -291,6 +300,14 @@ export class Tree {
       policy: POLICY,
       entries: places.map((place) => this.proven(place, recordedBy)),
     }
+  }
+
+  /** The path of an event leaf among the leaves that it claims as its group. */
+  private eventPath(index: number): string[] | undefined {
+    const { group } = this.placed(index).leaf.signatures[0]
+    if (!group) return undefined
+    const first = index - group.position
+    return path(group.position, this.leaves.slice(first, first + group.size)).map(hex)
   }
 
   private placed(index: number) {

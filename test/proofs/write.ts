@@ -6,6 +6,7 @@ import { certificates } from './cases/certificates.ts'
 import { checkpoints } from './cases/checkpoints.ts'
 import { completeness } from './cases/completeness.ts'
 import { containers } from './cases/containers.ts'
+import { groups as signedGroups } from './cases/groups.ts'
 import { leaves } from './cases/leaves.ts'
 import { mutations } from './cases/mutations.ts'
 import { hybrids, policies, witnesses } from './cases/policies.ts'
@@ -13,6 +14,7 @@ import { questions } from './cases/questions.ts'
 import { records } from './cases/records.ts'
 import { sets } from './cases/sets.ts'
 import { updates } from './cases/updates.ts'
+import { versions } from './cases/versions.ts'
 import { warnings } from './cases/warnings.ts'
 import { NOW } from './ledger.ts'
 import { hex, sha256 } from './signing.ts'
@@ -26,6 +28,8 @@ export function writeSet(directory: string, seed = '1', count = 60): ListedCase[
     hybrids,
     leaves,
     records,
+    groups: signedGroups,
+    versions,
     updates,
     sets,
     containers,

@@ -23,6 +23,7 @@ type envelope struct {
 	payloadType string
 	keyIDs      []string
 	signatures  [][]byte
+	place       *GroupPlace // only in an event leaf, whose signature is empty
 }
 
 // readEnvelope reads a part of a canonical document, whose bytes are therefore those of the leaf.
@@ -40,15 +41,22 @@ func readEnvelope(v ijson.Value) *envelope {
 		o.Get("payloadType").Failf("is not a media type in lower case")
 	}
 	for item := range o.Get("signatures").Items(1, maxSignatures) {
-		s := item.Object().Only("keyid", "sig")
+		s := item.Object().Only("group", "keyid", "sig")
 		keyID, signature := readKeyID(s.Get("keyid")), read64(s.Get("sig"), base64.StdEncoding)
 		if slices.Contains(e.keyIDs, keyID) {
 			s.Failf("repeats a key id")
 		}
-		if !slices.Contains(signatureSizes, len(signature)) {
+		if group := s.Get("group"); group.Exists() {
+			if e.place = readGroupPlace(group); len(signature) > 0 {
+				s.Failf("has both a group and a signature")
+			}
+		} else if !slices.Contains(signatureSizes, len(signature)) {
 			s.Failf("does not have the size of an ML-DSA signature")
 		}
 		e.keyIDs, e.signatures = append(e.keyIDs, keyID), append(e.signatures, signature)
+	}
+	if e.place != nil && (len(e.keyIDs) > 1 || e.payloadType != "application/cloudevents+json") {
+		v.Failf("is in a group, so it must have one CloudEvent and name one key")
 	}
 	return e
 }

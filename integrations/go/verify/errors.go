@@ -11,7 +11,7 @@ var (
 	ErrInvalid = errors.New("the proof is invalid")
 	// ErrMalformed means that a file is missing, unreadable, too large or not in its format. That proves nothing.
 	ErrMalformed = errors.New("a file is not usable")
-	// ErrUndecided means that the proof may hold with another policy, checkpoint, key or clock.
+	// ErrUndecided means that the proof may hold with another policy, checkpoint, key or clock, or a newer release.
 	ErrUndecided = errors.New("the proof cannot be decided")
 )
 

@@ -41,6 +41,22 @@ func FuzzBundle(f *testing.F) {
 	})
 }
 
+// Every byte of an event leaf and of its records is hashed, so only the example of section 19 itself is valid.
+func FuzzGroup(f *testing.F) {
+	files, options := must(Open(exampleDir+"-group")).files, exampleOptions()
+	names := []string{entryFile, recordsFile}
+	for i, name := range names {
+		f.Add(uint8(i), files[name])
+	}
+	f.Fuzz(func(t *testing.T, which uint8, data []byte) {
+		proof, name := &Proof{files: maps.Clone(files)}, names[int(which)%len(names)]
+		proof.files[name] = data
+		if _, err := proof.Verify(options); (err == nil) != bytes.Equal(data, files[name]) {
+			t.Errorf("the wrong verdict on %s: %v", name, err)
+		}
+	})
+}
+
 func FuzzArchiveOrPage(f *testing.F) {
 	options := exampleOptions()
 	f.Add(zipped(must(Open(exampleDir)).files))
@@ -61,6 +77,7 @@ func FuzzPayload(f *testing.F) {
 	r := must(parseRecords(files[recordsFile]))
 	types := slices.Sorted(maps.Keys(kinds))
 	for _, l := range []*leaf{
+		must(parseRecords(must(Open(exampleDir + "-group")).files[recordsFile])).group.leaf,
 		must(parseLeaf(files[entryFile])), r.genesis.leaf, r.seal.leaf, r.submitter.leaf, must(parseUpdates(files[updatesFile]))[0].leaf,
 	} {
 		f.Add(uint8(slices.Index(types, l.payloadType)), l.payload)

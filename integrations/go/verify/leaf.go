@@ -20,6 +20,8 @@ const (
 	KindChange   Kind = "change"
 	KindDecision Kind = "decision"
 	KindEpoch    Kind = "epoch"
+	// KindGroup is the signature leaf of a signed group. Its event leaves are entries.
+	KindGroup Kind = "group"
 )
 
 var kinds = map[string]Kind{
@@ -32,6 +34,7 @@ var kinds = map[string]Kind{
 	"application/vnd.quantum-audit-trail.change+json":   KindChange,
 	"application/vnd.quantum-audit-trail.decision+json": KindDecision,
 	"application/vnd.quantum-audit-trail.epoch+json":    KindEpoch,
+	"application/vnd.quantum-audit-trail.group+json":    KindGroup,
 }
 
 // leaf is an envelope with its decoded payload. Only the fields of its kind are set.
@@ -48,6 +51,9 @@ type leaf struct {
 	seal      *seal
 	change    *change
 	epoch     *epochRecord
+	// signedTree is the tree of the events that a signature leaf covers.
+	signedTree    Checkpoint
+	foundingRules uint64
 	// submitterID is the id of the key that the leaf admits as a submitter's.
 	submitterID string
 }
@@ -88,6 +94,8 @@ func decodeLeaf(e *envelope) *leaf {
 		l.readSeal(v.Object())
 	case KindEpoch:
 		l.readEpoch(v.Object())
+	case KindGroup:
+		l.readGroup(v.Object())
 	case KindMember:
 		l.member = readMember(v)
 	case KindChange:
@@ -120,7 +128,7 @@ func (l *leaf) readGenesis(o ijson.Object) {
 	o.Get("cosigners").Whole()
 	l.ledger = readOrigin(o.Get("ledger"))
 	limits := o.Get("limits").Object().Only("blockBytes", "blockEntries", "clockSkewMs")
-	limits.Get("blockBytes").Between(131_074, 4_194_304)
+	l.foundingRules = foundingRules(limits.Get("blockBytes").Between(131_074, 4_194_304))
 	limits.Get("blockEntries").Between(1, 4_096)
 	l.clockSkew = time.Duration(limits.Get("clockSkewMs").Between(1, 86_400_000)) * time.Millisecond
 	for item := range o.Get("members").Items(1, 4_096) {

@@ -91,6 +91,7 @@ func readPatterns(v ijson.Value) (patterns []string) {
 type change struct {
 	sequence  uint64
 	cosigners uint64
+	rules     uint64
 	put       *member
 	remove    string
 }
@@ -101,7 +102,7 @@ func readChange(o ijson.Object) *change {
 	o.Get("adminQuorum").Whole()
 	c := &change{sequence: o.Get("sequence").Whole(), cosigners: o.Get("cosigners").Whole()}
 	if rules := o.Get("rules"); rules.Exists() {
-		rules.Whole()
+		c.rules = rules.Whole()
 	}
 	switch put, remove := o.Get("put"), o.Get("remove"); {
 	case put.Exists() == remove.Exists():

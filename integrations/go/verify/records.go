@@ -17,6 +17,9 @@ type placed struct {
 // records are the ledger's own records about an entry. Only an entry of section 4 has a submitter.
 type records struct {
 	genesis, seal, submitter *placed
+	// Only an event leaf has a signature leaf, and a path in the tree of its group.
+	group     *placed
+	eventPath []Hash
 }
 
 // Submitter is the ledger's record of the key that signed an entry. If the ledger has several records of one key, the
@@ -42,9 +45,9 @@ func parseRecords(data []byte) (*records, error) {
 	if err := checkSize(data, maxRecordsBytes); err != nil {
 		return nil, err
 	}
-	o := ijson.ParseCanonical(data, "records").Object().Only("genesis", "seal", "submitter")
-	read := func(name string, fits func(*leaf) bool) *placed {
-		record := o.Get(name).Object().Only("index", "leaf", "path")
+	o := ijson.ParseCanonical(data, "records").Object().Only("genesis", "group", "seal", "submitter")
+	read := func(name string, fits func(*leaf) bool, more ...string) *placed {
+		record := o.Get(name).Object().Only(append(more, "index", "leaf", "path")...)
 		l := readLeaf(record.Get("leaf"))
 		if l.fault != nil {
 			record.Failf("is not valid: %v", l.fault)
@@ -56,6 +59,10 @@ func parseRecords(data []byte) (*records, error) {
 	r := &records{genesis: read("genesis", (*leaf).isGenesis), seal: read("seal", (*leaf).isSeal)}
 	if o.Get("submitter").Exists() {
 		r.submitter = read("submitter", (*leaf).admitsSubmitter)
+	}
+	if group := o.Get("group"); group.Exists() {
+		r.group = read("group", (*leaf).isGroup, "eventPath")
+		r.eventPath = readEventPath(group.Object().Get("eventPath"))
 	}
 	return r, o.Err()
 }
@@ -72,7 +79,7 @@ func readPath(v ijson.Value) (path []Hash) {
 }
 
 func (r *records) checkInclusion(c Checkpoint) error {
-	for _, record := range []*placed{r.genesis, r.seal, r.submitter} {
+	for _, record := range []*placed{r.genesis, r.seal, r.group, r.submitter} {
 		if record == nil {
 			continue
 		}
@@ -92,7 +99,7 @@ func (r *records) check(entry *placed, origin string) error {
 	if r.seal.index != block.firstIndex+block.count || entry.index < block.firstIndex || entry.index > r.seal.index {
 		return invalid("out-of-range", "the seal is not that of the block of entry %d", entry.index)
 	}
-	for _, record := range []*placed{r.genesis, r.seal, r.submitter} {
+	for _, record := range []*placed{r.genesis, r.seal, r.group, r.submitter} {
 		if record != nil && record.ledger != "" && record.ledger != origin {
 			return invalid("wrong-ledger", "leaf %d is of the ledger %q", record.index, record.ledger)
 		}
@@ -105,6 +112,9 @@ func (r *records) check(entry *placed, origin string) error {
 	if (r.submitter != nil) != (entry.kind == KindEntry) {
 		return invalid("wrong-submitter", "an entry needs the record of its submitter, and no other leaf has one")
 	}
+	if err := r.checkGroup(entry); err != nil {
+		return err
+	}
 	if r.submitter == nil {
 		return nil
 	}
@@ -112,8 +122,8 @@ func (r *records) check(entry *placed, origin string) error {
 }
 
 func (r *records) checkSubmitter(entry *placed) error {
-	m := r.submitter.member
-	if r.submitter.index >= r.seal.seal.firstIndex || !slices.Equal(entry.keyIDs, []string{r.submitter.submitterID}) {
+	m, signed := r.submitter.member, proven{entry, r}.signed()
+	if r.submitter.index >= r.seal.seal.firstIndex || !slices.Equal(signed.keyIDs, []string{r.submitter.submitterID}) {
 		return invalid("wrong-submitter", "the record at index %d does not admit the key of entry %d before its block",
 			r.submitter.index, entry.index)
 	}
@@ -122,7 +132,7 @@ func (r *records) checkSubmitter(entry *placed) error {
 			return invalid("not-permitted", "%s may not record events of type %q from %q", m.name, event.Type, event.Source)
 		}
 	}
-	return entry.checkSignature(0, m.key)
+	return signed.checkSignature(0, m.key)
 }
 
 // earliestCosignature returns the time before which nobody can have cosigned the entry's block.

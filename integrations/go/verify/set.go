@@ -22,6 +22,7 @@ type setContent struct {
 	certificate string
 	entries     []uint64
 	leaves      []*placed
+	eventPaths  map[uint64][]Hash
 	subtrees    []subtree
 }
 
@@ -46,7 +47,7 @@ func parseSetContent(data []byte) (*setContent, error) {
 		return nil, err
 	}
 	o := ijson.ParseCanonical(data, "set").Object().Only("certificate", "entries", "leaves", "subtrees")
-	s := &setContent{certificate: o.Get("certificate").Str()}
+	s := &setContent{certificate: o.Get("certificate").Str(), eventPaths: map[uint64][]Hash{}}
 	for item := range o.Get("entries").Items(1, maxSetLeaves) {
 		index := item.Whole()
 		if len(s.entries) > 0 && index <= s.entries[len(s.entries)-1] {
@@ -55,10 +56,15 @@ func parseSetContent(data []byte) (*setContent, error) {
 		s.entries = append(s.entries, index)
 	}
 	for item := range o.Get("leaves").Items(1, maxSetLeaves) {
-		fields := item.Object().Only("index", "leaf")
+		fields := item.Object().Only("eventPath", "index", "leaf")
 		l := &placed{leaf: readLeaf(fields.Get("leaf")), index: fields.Get("index").Whole()}
 		if len(s.leaves) > 0 && l.index <= s.leaves[len(s.leaves)-1].index {
 			item.Failf("is not in ascending order")
+		}
+		if path := fields.Get("eventPath"); l.place != nil {
+			s.eventPaths[l.index] = readEventPath(path)
+		} else if path.Exists() {
+			path.Failf("is only for an event leaf")
 		}
 		s.leaves = append(s.leaves, l)
 	}
@@ -107,6 +113,13 @@ func (s *setContent) withRecords() ([]proven, error) {
 				return nil, fmt.Errorf("it lacks the record of the submitter of entry %d", index)
 			}
 			r.submitter = candidates[before-1]
+		}
+		if entry.place != nil {
+			groupAt, found := search(s.leaves, entry.place.signatureIndex(index))
+			if !found || !s.leaves[groupAt].isGroup() {
+				return nil, fmt.Errorf("it lacks the signature leaf of entry %d", index)
+			}
+			r.group, r.eventPath = s.leaves[groupAt], s.eventPaths[index]
 		}
 		all[i] = proven{entry, r}
 	}

@@ -16,6 +16,8 @@ type Change struct {
 	// Member is the name of the member that the change adds, replaces or removes.
 	Member  string `json:"member"`
 	Removed bool   `json:"removed"`
+
+	rules uint64
 }
 
 // update is a change with the proof that its block was certified.
@@ -107,7 +109,7 @@ func (p *Policy) follow(updates []update, size uint64) (*Policy, []Change, error
 			return nil, nil, err
 		}
 		boundary = u.proof.note.Size
-		followed := Change{u.change.sequence, u.id, u.change.remove, u.member == nil}
+		followed := Change{u.change.sequence, u.id, u.change.remove, u.member == nil, u.change.rules}
 		if u.member != nil {
 			followed.Member = u.member.name
 		}

@@ -53,6 +53,8 @@ type Entry struct {
 	Payload     json.RawMessage
 	PayloadType string
 	Events      []Event
+	// Group is nil unless the entry is an event of a signed group.
+	Group *GroupPlace
 	// KeyIDs name the signers, and prove nothing unless SignatureVerified is set.
 	KeyIDs []string
 	// SignatureVerified means that the key of Submitter, or one of [Options.Keys], signed the entry.
@@ -177,10 +179,10 @@ func (v *verifier) trustPolicy(p *Proof, n *note) error {
 func (v *verifier) addEntry(item proven) error {
 	l, tree := item.entry, v.result.Checkpoint
 	if l.fault != nil {
-		return invalid("bad-entry", "leaf %d is not a valid entry: %v", l.index, l.fault)
+		return item.unreadable(v.result.Changes)
 	}
 	entry := Entry{
-		ID: l.id, Index: l.index, Kind: l.kind,
+		ID: l.id, Index: l.index, Kind: l.kind, Group: l.place,
 		Payload: l.payload, PayloadType: l.payloadType, Events: l.events, KeyIDs: l.keyIDs,
 	}
 	last := l.index
@@ -204,7 +206,11 @@ func (v *verifier) addEntry(item proven) error {
 	}
 	// The epoch leaf is the evidence for a list, and not one of the entries that were asked for.
 	if v.Keys != nil && !(v.provesList && l.kind == KindEpoch) {
-		if err := l.checkSigners(v.keys); err != nil {
+		signed := item.signed()
+		if signed == nil {
+			return undecided("unknown-key", "the signature of entry %s is in the records, which the proof lacks", l.id)
+		}
+		if err := signed.checkSigners(v.keys); err != nil {
 			return err
 		}
 		entry.SignatureVerified = true

@@ -5,6 +5,7 @@ import { decodeChange } from '../../../src/ledger/change.ts'
 import type { Envelope } from '../../../src/ledger/dsse.ts'
 import { decodeEpochPayload } from '../../../src/ledger/epoch-record.ts'
 import { readParameters } from '../../../src/ledger/genesis.ts'
+import { decodeGroupStatement } from '../../../src/ledger/group-statement.ts'
 import { decodeMember } from '../../../src/ledger/member.ts'
 import { PAYLOAD_TYPES } from '../../../src/ledger/payload-types.ts'
 import { decodeSeal } from '../../../src/ledger/seal.ts'
@@ -46,6 +47,8 @@ export function recordText(envelope: Envelope): RecordText | undefined {
         facts: [],
       }
     }
+    case PAYLOAD_TYPES.group:
+      return { line: `signature of the ${decodeGroupStatement(payload).size} events before it`, facts: [] }
     case PAYLOAD_TYPES.genesis: {
       const { parameters, members } = readParameters(envelope)
       const line = `genesis of ${parameters.ledger} with ${counted(members.length, 'member record')}`

@@ -53,6 +53,7 @@ export function verdictJson(
     payloadType,
     keyids,
     signature: entrySignature,
+    ...(proven.group && { group: proven.group }),
     ...(submitter && { submitter }),
     ...(recorded && { recorded: { ...recorded, time: formatInstant(recorded.time) } }),
     events: claims.map((claim, i) => ({ ...claim, ...senders[i] })),
@@ -118,6 +119,14 @@ export function verdictText(
     ),
     ...proven.misdated.map((line) => ['Left out', `${timed(line)}, which is impossible`] as const),
     [isEntry ? 'Submitter' : 'Signed by', signerText(proven)],
+    ...(proven.group
+      ? [
+          [
+            'Group',
+            `event ${proven.group.position + 1} of ${proven.group.size} that share this signature`,
+          ] as const,
+        ]
+      : []),
     ...(isEntry
       ? senderLines(parseJson(payload, ENTRY_BYTES_MAX)).map(
           (line) => ['Sent by', `${line}, as claimed by the submitter`] as const,
@@ -271,10 +280,11 @@ function trustedFact(
   return ['Policy', isBundled ? 'the one in the proof, as you chose: only its sender vouches for it' : path]
 }
 
-function signerText({ submitter, keyids, entrySignature }: Proven): string {
+function signerText({ submitter, keyids, entrySignature, group }: Proven): string {
   const key = `key ${keyids.join(', ')}`
   if (submitter)
     return `${submitter.name}, team ${submitter.team}, in the ledger's record: ${key} (signature verified)`
+  if (group) return `${key} (signature not checked: the proof lacks the records that have it)`
   return `${key} (signature ${entrySignature === 'verified' ? 'verified' : 'not checked: give --keys'})`
 }
 

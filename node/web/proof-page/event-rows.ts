@@ -105,7 +105,11 @@ function rowsOf({ index, envelope, recordedMs, submitter }: ClaimedEntry): Event
   if (!WITH_EVENTS.includes(payloadType) && payloadType !== PAYLOAD_TYPES.change) {
     // `factsOf` shows the payload before it is verified, and needs valid JSON.
     parseJson(envelope.payload, ENTRY_BYTES_MAX)
-    return [{ index, position: 0, recordedMs, sentence: 'A record of the ledger itself', type: payloadType }]
+    const sentence =
+      payloadType === PAYLOAD_TYPES.group
+        ? 'The signature of a group of events'
+        : 'A record of the ledger itself'
+    return [{ index, position: 0, recordedMs, sentence, type: payloadType }]
   }
   return activitiesIn(envelope, submitter?.name ?? '', DECLARATIONS).map((activity, position) => {
     const { event, actor, outcome, phase, reporter } = activity

@@ -124,7 +124,6 @@ export function* leaves(): Generator<Case> {
   }
 
   const payloads = {
-    'unknown payload type': envelope('application/json', event(), ci),
     'vote as a leaf': own('vote', {}),
     'empty payload': raw(''),
     'payload with a byte order mark': raw(`\ufeff${canonical(event())}`),

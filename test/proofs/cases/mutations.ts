@@ -23,6 +23,7 @@ import { base64, bytes, canonical } from '../signing.ts'
 import { anchoredProof } from './checkpoints.ts'
 import { completeProof } from './completeness.ts'
 import { archived, paged } from './containers.ts'
+import { groupProofs } from './groups.ts'
 import { statement } from './leaves.ts'
 import { afterRotation } from './updates.ts'
 
@@ -91,6 +92,7 @@ export function* mutations(seed: string, count: number): Generator<Case> {
     const samples = [
       ...epochLedger().tree.leaves,
       statement(),
+      ...grouped.leaves.slice(-2),
       ...oneEntry({ validators: [hybrid(ada)] }).tree.leaves.slice(0, 3),
     ]
     const leaves = Array.from({ length: 5 * count }, () => {
@@ -106,6 +108,7 @@ export function* mutations(seed: string, count: number): Generator<Case> {
 
   const { tree, place } = oneEntry()
   const [bundle, set] = [tree.bundle(place), tree.set([place])]
+  const grouped = groupProofs()
   const validators = [ada, bob, cy].map(hybrid)
   const rich = {
     ...tree.bundle(place, [...tree.lines(validators), tree.witness('one.example')]),
@@ -121,6 +124,9 @@ export function* mutations(seed: string, count: number): Generator<Case> {
   const targets = [
     ['entry', rejected, inFile(bundle, ENTRY)],
     ['records', rejected, inFile(bundle, RECORDS)],
+    ['event leaf', rejected, inFile(grouped.bundle, ENTRY)],
+    ['records of a group', rejected, inFile(grouped.bundle, RECORDS)],
+    ['set with a group', same, inFile(grouped.set, SET)],
     ['path', same, inFile(bundle, PATH)],
     ['hybrid path', same, inFile(rich, PATH)],
     ['updates', same, inFile(rotated, UPDATES)],

@@ -87,6 +87,9 @@ func entryJSON(entry verify.Entry, events []verify.Event) object {
 	if entry.SignatureVerified {
 		o["signature"] = "verified"
 	}
+	if entry.Group != nil {
+		o["group"] = entry.Group
+	}
 	if entry.Submitter != nil {
 		o["submitter"] = entry.Submitter
 	}

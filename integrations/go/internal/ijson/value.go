@@ -173,7 +173,7 @@ func (v Value) Object() Object {
 func (o Object) Only(names ...string) Object {
 	for _, name := range o.Names() {
 		if !slices.Contains(names, name) {
-			o.Failf("has the unknown member %.64q", name)
+			o.Failf("has the unknown member %.64q; if a newer release wrote it, upgrade", name)
 		}
 	}
 	return o

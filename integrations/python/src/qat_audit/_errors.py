@@ -23,7 +23,7 @@ class MalformedError(QatError):
 
 
 class UndecidedError(QatError):
-    """The proof is not verified, but may hold with another policy, checkpoint, key or clock."""
+    """The proof is not verified, but may hold with another policy, checkpoint, key or clock, or a newer release."""
 
 
 class MissingExtraError(QatError, ImportError):

@@ -66,7 +66,7 @@ def query(
     order: by position in the ledger; the newest entry comes first by default.
     timeout: for each page, with its retries.
 
-    Raises NodeError.
+    Raises NodeError, and UndecidedError at an entry of a type that needs a newer release.
     """
     current = settings()
     filters = {"source": source, "type": type, "subject": subject, "submitter": submitter}

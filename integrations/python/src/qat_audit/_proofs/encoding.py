@@ -151,7 +151,7 @@ def members(value: Any, what: str, required: str, optional: str = "") -> dict[st
     names += optional.split()
     for name in found:
         if name not in names:
-            raise MalformedError(f"{what} has the unknown member {shown(name)}.")
+            raise MalformedError(f"{what} has the unknown member {shown(name)}. If a newer release wrote it, upgrade.")
     return found
 
 

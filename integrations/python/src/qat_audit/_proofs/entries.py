@@ -13,6 +13,7 @@ from .claims import SUBMITTED
 from .container import ENTRY, LIMITS, PATH, RECORDS, SET
 from .encoding import array, hex_hash, members, parse_canonical, reading, string, whole
 from .envelope import Envelope, parse_envelope, read_envelope
+from .groups import read_event_path, read_group_record
 from .notes import Note, parse_note, parse_tlog_proof
 from .payloads import SEAL, read_genesis, read_seal
 from .records import Admission, Records, read_admission
@@ -62,14 +63,17 @@ def _read_bundle(files: Mapping[str, bytes]) -> ClaimedEntries:
     if RECORDS in files:
         with reading(RECORDS):
             found = parse_canonical(files[RECORDS], LIMITS[RECORDS])
-            for name, item in members(found, "It", "genesis seal", "submitter").items():
-                members(item, f'"{name}"', "index leaf path")
+            for name, item in members(found, "It", "genesis seal", "group submitter").items():
+                members(item, f'"{name}"', "eventPath index leaf path" if name == "group" else "index leaf path")
                 placed[name] = whole(item["index"], '"index"'), read_envelope(item["leaf"]), read_path(item["path"])
             admission = read_admission(*placed["submitter"][:2]) if "submitter" in placed else None
             if "submitter" in placed and admission is None:
                 raise MalformedError('"submitter" is not the record of a submitter.')
             (genesis_index, genesis, _), (seal_index, seal, _) = placed["genesis"], placed["seal"]
-            records = Records(genesis_index, read_genesis(genesis), seal_index, read_seal(seal), admission)
+            group = None
+            if "group" in placed:
+                group = read_group_record(*placed["group"][:2], read_event_path(found["group"]["eventPath"]))
+            records = Records(genesis_index, read_genesis(genesis), seal_index, read_seal(seal), admission, group)
 
     def check() -> None:
         for index, leaf, path in placed.values():
@@ -82,9 +86,13 @@ def _read_set(data: bytes) -> ClaimedEntries:
     found = members(parse_canonical(data, LIMITS[SET]), "A proof set", "certificate entries leaves subtrees")
     note = parse_note(string(found["certificate"], '"certificate"'))
     tree = note.checkpoint.tree
-    listed = [members(item, "A leaf", "index leaf") for item in array(found["leaves"], '"leaves"', 1, _LEAVES_MAX)]
+    items = array(found["leaves"], '"leaves"', 1, _LEAVES_MAX)
+    listed = [members(item, "A leaf", "index leaf", "eventPath") for item in items]
     indexes = _ascending((item["index"] for item in listed), '"leaves"', tree.size)
     leaves = {index: read_envelope(item["leaf"]) for index, item in zip(indexes, listed)}
+    event_paths = {item["index"]: read_event_path(item["eventPath"]) for item in listed if "eventPath" in item}
+    if event_paths.keys() != {index for index, leaf in leaves.items() if leaf.place}:
+        raise MalformedError('Each event leaf must have an "eventPath", and no other leaf.')
     entries = _ascending(array(found["entries"], '"entries"', 1, _LEAVES_MAX), '"entries"', tree.size)
     subtrees = iter(array(found["subtrees"], '"subtrees"', 0, 53 * _LEAVES_MAX))
 
@@ -102,7 +110,7 @@ def _read_set(data: bytes) -> ClaimedEntries:
         if root != tree.root:
             raise InvalidProofError("The leaves and subtrees do not lead to the root of the tree.", "bad-inclusion")
 
-    return ClaimedEntries(note, _with_records(entries, leaves), check, list(leaves.values()))
+    return ClaimedEntries(note, _with_records(entries, leaves, event_paths), check, list(leaves.values()))
 
 
 def _ascending(values: Iterable[Any], what: str, size: int) -> list[int]:
@@ -112,7 +120,9 @@ def _ascending(values: Iterable[Any], what: str, size: int) -> list[int]:
     return indexes
 
 
-def _with_records(entries: list[int], leaves: dict[int, Envelope]) -> list[ClaimedEntry]:
+def _with_records(
+    entries: list[int], leaves: dict[int, Envelope], event_paths: dict[int, list[bytes]]
+) -> list[ClaimedEntry]:
     for index in (0, *entries):
         if index not in leaves:
             raise MalformedError(f"It lacks leaf {index}.")
@@ -124,7 +134,7 @@ def _with_records(entries: list[int], leaves: dict[int, Envelope]) -> list[Claim
             admissions.setdefault(admission.submitter.key.id, []).append(admission)
 
     def claimed(index: int) -> ClaimedEntry:
-        envelope, admission = leaves[index], None
+        envelope, admission, group = leaves[index], None, None
         position = bisect_left(seals, index, key=lambda seal: seal[0])
         if position == len(seals):
             raise MalformedError(f"It lacks the seal of entry {index}.")
@@ -135,6 +145,11 @@ def _with_records(entries: list[int], leaves: dict[int, Envelope]) -> list[Claim
             if earlier == 0:
                 raise MalformedError(f"It lacks the submitter of entry {index}.")
             admission = of_key[earlier - 1]
-        return ClaimedEntry(index, envelope, Records(0, genesis, seal_index, seal, admission))
+        if envelope.place:
+            at = envelope.place.signature_index(index)
+            if at not in leaves:
+                raise MalformedError(f"It lacks the signature leaf of entry {index}.")
+            group = read_group_record(at, leaves[at], event_paths[index])
+        return ClaimedEntry(index, envelope, Records(0, genesis, seal_index, seal, admission, group))
 
     return [claimed(index) for index in entries]

@@ -6,7 +6,7 @@ import re
 from dataclasses import dataclass
 from typing import Any
 
-from .._errors import MalformedError
+from .._errors import MalformedError, UndecidedError
 from .claims import BATCH, EVENT, SUBMITTED, Claim, read_claims
 from .decisions import read_decision
 from .encoding import (
@@ -22,15 +22,17 @@ from .encoding import (
     text,
     whole,
 )
-from .envelope import LEAF_BYTES_MAX, Envelope
+from .envelope import GROUP_EVENTS_MAX, LEAF_BYTES_MAX, Envelope
 from .keys import PublicKey, read_ed25519_jwk, read_record_key
 from .notes import KEY_NAME
-from .tree import sha256
+from .tree import Tree, sha256
 
-GENESIS, MEMBER, SEAL, CHANGE, DECISION, EPOCH = (
+GENESIS, MEMBER, SEAL, CHANGE, DECISION, EPOCH, GROUP, *_NEVER_LEAVES = (
     f"application/vnd.quantum-audit-trail.{kind}+json"
-    for kind in ("genesis", "member", "seal", "change", "decision", "epoch")
+    for kind in "genesis member seal change decision epoch group status vote acknowledgement audit".split()
 )
+#: The latest protocol version that this package implements.
+RULES = 3
 EPOCH_TYPE, EPOCH_SOURCE = "dev.quantum-audit-trail.epoch.v1", "/epochs"
 _NAME = "[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?"
 _RESERVED_NAMES = ("genesis", "validators", "all", "any", "group", "log", "none", "quorum", "witness")
@@ -40,6 +42,8 @@ _RESERVED_NAMES = ("genesis", "validators", "all", "any", "group", "log", "none"
 class Genesis:
     ledger: str
     clock_skew_ms: int
+    #: The protocol version under which the ledger started.
+    rules: int
 
 
 @dataclass(frozen=True)
@@ -77,6 +81,8 @@ class Change:
     name: str
     #: None if the member of that name leaves.
     put: Member | None
+    #: The protocol version that it activates, or 0.
+    rules: int
 
 
 @dataclass(frozen=True)
@@ -91,6 +97,11 @@ class Epoch:
     after_ms: int
 
 
+def needs_upgrade(envelope: Envelope) -> UndecidedError:
+    message = f"This release cannot read entry {envelope.id}: it supports protocol versions up to {RULES}."
+    return UndecidedError(f"{message} Upgrade qat-audit.", "unknown-rules")
+
+
 def claims_of(envelope: Envelope) -> list[Claim]:
     """Checks the payload of any leaf. Only entries and decisions have claims."""
     kind = envelope.payload_type
@@ -98,9 +109,18 @@ def claims_of(envelope: Envelope) -> list[Claim]:
         return read_claims(kind, parse_json(envelope.payload, LEAF_BYTES_MAX))
     if kind == DECISION:
         return [read_decision(parse_json(envelope.payload, LEAF_BYTES_MAX))]
-    readers = {GENESIS: read_genesis, MEMBER: read_member, SEAL: read_seal, CHANGE: read_change, EPOCH: read_epoch_leaf}
+    readers = {
+        GENESIS: read_genesis,
+        MEMBER: read_member,
+        SEAL: read_seal,
+        CHANGE: read_change,
+        EPOCH: read_epoch_leaf,
+        GROUP: read_group,
+    }
+    if kind in _NEVER_LEAVES:
+        raise MalformedError(f"No leaf has the payload type {kind}.")
     if kind not in readers:
-        raise MalformedError(f"No leaf has the payload type {kind}. A newer version of qat-audit may know it.")
+        raise needs_upgrade(envelope)
     readers[kind](envelope)
     return []
 
@@ -142,9 +162,10 @@ def read_genesis(envelope: Envelope) -> Genesis:
     for member in array(found["members"], '"members"', 1, 4_096):
         hex_hash(member, "The hash of a member record")
     limits = members(found["limits"], '"limits"', "blockBytes blockEntries clockSkewMs")
-    whole(limits["blockBytes"], '"blockBytes"', 131_074, 4_194_304)
+    excess = whole(limits["blockBytes"], '"blockBytes"', 131_074, 4_194_304) - 2_097_152
     whole(limits["blockEntries"], '"blockEntries"', 1, 4_096)
-    return Genesis(_origin(found["ledger"]), whole(limits["clockSkewMs"], '"clockSkewMs"', 1, 86_400_000))
+    clock_skew_ms = whole(limits["clockSkewMs"], '"clockSkewMs"', 1, 86_400_000)
+    return Genesis(_origin(found["ledger"]), clock_skew_ms, excess if 2 <= excess <= 255 else 1)
 
 
 def read_seal(envelope: Envelope) -> Seal:
@@ -157,6 +178,13 @@ def read_seal(envelope: Envelope) -> Seal:
     text(found["proposer"], '"proposer"', 63)
     ledger = text(found["ledger"], '"ledger"', 191)
     return Seal(ledger, found["firstIndex"], found["count"], instant(found["time"], '"time"'))
+
+
+def read_group(envelope: Envelope) -> tuple[str, Tree]:
+    """Returns the ledger of a signature leaf, and the tree of the events that it covers."""
+    found = members(_content(envelope, GROUP), "The statement of a group", "ledger root size")
+    size = whole(found["size"], '"size"', 2, GROUP_EVENTS_MAX)
+    return text(found["ledger"], '"ledger"', 191), Tree(size, hex_hash(found["root"], '"root"'))
 
 
 def read_member(envelope: Envelope) -> Member:
@@ -198,7 +226,7 @@ def read_change(envelope: Envelope) -> Change:
         raise MalformedError('A change must have either "put" or "remove".')
     put = _member(found["put"]) if "put" in found else None
     name = put.name if put else _name(found["remove"])
-    return Change(_origin(found["ledger"]), found["sequence"], found["cosigners"], name, put)
+    return Change(_origin(found["ledger"]), found["sequence"], found["cosigners"], name, put, found.get("rules", 0))
 
 
 def read_epoch(value: Any) -> Epoch:

@@ -69,18 +69,23 @@ def update_files(updates: Iterable[Update]) -> Iterator[bytes]:
         yield len(parts).to_bytes(2, "big") + b"".join(parts)
 
 
+def due(policy: Policy, updates: Iterable[Update], size: int) -> list[Update]:
+    """The updates that `follow` verifies and applies."""
+    validators = policy.validators()
+    earlier = (update for update in updates if update.proof.note.checkpoint.tree.size < size)
+    return [update for update in earlier if validators and update.change.sequence > validators[1]]
+
+
 def follow(policy: Policy, updates: Iterable[Update], size: int) -> Policy:
     """Returns the policy that certifies a tree of this size."""
     validators = policy.validators()
     if validators is None:
         return policy
     group, sequence = validators
-    known, previous_size = sequence, 0
-    for update in updates:
+    previous_size = 0
+    for update in due(policy, updates, size):
         change, proof = update.change, update.proof
         checkpoint = proof.note.checkpoint
-        if change.sequence <= known or checkpoint.tree.size >= size:
-            continue
         sequence += 1
         if change.sequence != sequence:
             message = f"The policy needs change {sequence} next, but the proof has change {change.sequence}."

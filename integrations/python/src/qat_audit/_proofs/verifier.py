@@ -13,12 +13,12 @@ from .encoding import moment, reading
 from .entries import ClaimedEntry, read_entries
 from .keys import PublicKey
 from .notes import Checkpoint
-from .payloads import EPOCH, claims_of, events_of
+from .payloads import EPOCH, RULES, claims_of, events_of, needs_upgrade
 from .policy import Policy
 from .proof_warnings import stamp_warnings
 from .records import check_records
 from .results import Verified, VerifiedEntry
-from .updates import Update, follow, parse_updates
+from .updates import Update, due, follow, parse_updates
 
 
 def verify_files(
@@ -31,8 +31,10 @@ def verify_files(
             raise MalformedError(f"It needs {SET} beside it.")
         complete = parse_complete(files[COMPLETE]) if COMPLETE in files else None
 
+    followed: list[Update] = []
     if isinstance(trusted, Policy):
-        policy = follow(trusted, list(_read_updates(files)), own.tree.size)
+        followed = due(trusted, _read_updates(files), own.tree.size)
+        policy = follow(trusted, followed, own.tree.size)
         certificate, tree = verify_certificate(policy, claimed.note, policy.quorum), own.tree
     else:
         with reading(ANCHORS):
@@ -43,7 +45,7 @@ def verify_files(
 
     entries = []
     for entry in claimed.entries:
-        _check_content(own.origin, entry)
+        _check_content(own.origin, entry, followed)
         if (entry.records.seal_index if entry.records else entry.index) >= tree.size:
             message = f"Entry {entry.index} is newer than the saved checkpoint. Use a later checkpoint."
             raise UndecidedError(message, "not-covered")
@@ -67,10 +69,13 @@ def _read_updates(files: Mapping[str, bytes]) -> Iterator[Update]:
         yield from updates
 
 
-def _check_content(origin: str, entry: ClaimedEntry) -> None:
+def _check_content(origin: str, entry: ClaimedEntry, followed: Sequence[Update]) -> None:
     try:
         claims = claims_of(entry.envelope)
     except MalformedError as error:
+        founded = entry.records.genesis.rules if entry.records and entry.records.genesis_index == 0 else 1
+        if founded > RULES or any(update.change.rules > RULES for update in followed):
+            raise needs_upgrade(entry.envelope) from None
         # The file is intact, because its hash is in the tree. So the tree is not that of a valid ledger.
         raise InvalidProofError(f"The payload of entry {entry.index} is invalid. {error}", "bad-entry") from None
     if entry.records:
@@ -105,8 +110,12 @@ def _describe(entry: ClaimedEntry, certificate: Certificate | None, now_ms: int)
 
 
 def _check_keys(entry: ClaimedEntry, keys: Sequence[PublicKey]) -> None:
-    signers = [key for key in keys if key.id in entry.envelope.signatures]
+    signed = entry.records.group.envelope if entry.records and entry.records.group else entry.envelope
+    if signed.place:
+        message = f"The signature of entry {entry.index} is in the records, which the proof lacks."
+        raise UndecidedError(message, "unknown-key")
+    signers = [key for key in keys if key.id in signed.signatures]
     if not signers:
         raise UndecidedError(f"None of the given keys has signed entry {entry.index}.", "unknown-key")
     for key in signers:
-        entry.envelope.check_signature(key)
+        signed.check_signature(key)
