@@ -4,7 +4,7 @@
  * that an entry is in the ledger, nor that a list is complete.
  */
 import { fromBase64, fromHex, toBase64, toHex, utf8 } from '../../src/bytes.ts'
-import { isSendersFault } from '../../src/errors.ts'
+import { isSendersFault, withUpgradeAdvice } from '../../src/errors.ts'
 import { array, formatInstant, type Json, type JsonObject, object } from '../../src/json.ts'
 import { decodeBlock, entriesRoot } from '../../src/ledger/block.ts'
 import { respell } from '../../src/ledger/dsse.ts'
@@ -179,6 +179,6 @@ function checking(check: () => void): void {
   try {
     check()
   } catch (cause) {
-    throw isSendersFault(cause) ? new WrongAnswer(cause.message, { cause }) : cause
+    throw isSendersFault(cause) ? new WrongAnswer(withUpgradeAdvice(cause), { cause }) : cause
   }
 }

@@ -32,11 +32,15 @@ describe('proofs of grouped events', function () {
 
   const env = (token: string) => ({ QAT_TOKEN: token, QAT_RPC: cluster.url('alpha') })
   async function run(args: string[], { token = 'ward', code = 0 } = {}) {
-    const ended = await qat([...args, '--policy', join(cluster.dir, 'policy')], { env: env(token), cwd: path() })
+    const ended = await qat([...args, '--policy', join(cluster.dir, 'policy')], {
+      env: env(token),
+      cwd: path(),
+    })
     assert.equal(ended.code, code, ended.stderr + ended.stdout)
     return ended.stdout
   }
-  const bytesOf = async (name: string) => Buffer.concat(Object.values((await readProof(path(name))).files) as Uint8Array[])
+  const bytesOf = async (name: string) =>
+    Buffer.concat(Object.values((await readProof(path(name))).files) as Uint8Array[])
 
   /** The places of the events whose subject or salt is anywhere in the proof. */
   async function disclosedBy(name: string) {
@@ -52,9 +56,23 @@ describe('proofs of grouped events', function () {
   before(async () => {
     cluster = await startSingleNode(undefined, false)
     const admin = createClient(cluster.url('alpha'), { token: cluster.token })
-    await admin.call('token.add', { name: 'ward', role: 'reader', sources: ['/ward*'], sha256: hash('sha256', 'ward') })
+    await admin.call('token.add', {
+      name: 'ward',
+      role: 'reader',
+      sources: ['/ward*'],
+      sha256: hash('sha256', 'ward'),
+    })
     const payload = (source: string, i: number) =>
-      utf8(JSON.stringify(event({ source, subject: `secret-${i}-`, type: 'dev.cdevents.service.deployed.0.2.0', time: new Date().toISOString() })))
+      utf8(
+        JSON.stringify(
+          event({
+            source,
+            subject: `secret-${i}-`,
+            type: 'dev.cdevents.service.deployed.0.2.0',
+            time: new Date().toISOString(),
+          }),
+        ),
+      )
     const payloads = Array.from({ length: 259 }, (_, i) => payload(OWN.includes(i) ? '/ward' : '/other', i))
     for (const part of [payloads.slice(0, 256), payloads.slice(256)]) {
       const group = await signGroup(part, cluster.ledger, cluster.submitter, randomBytes)
@@ -95,7 +113,11 @@ describe('proofs of grouped events', function () {
   })
 
   it('stand only if they are older than the compromise of the key that signed their group', async () => {
-    const since = (time: string) => ['verify', 'one', `--compromised=${keyId(cluster.submitter.publicKey)}@${time}`]
+    const since = (time: string) => [
+      'verify',
+      'one',
+      `--compromised=${keyId(cluster.submitter.publicKey)}@${time}`,
+    ]
     await run(since('2020-01-01'), { code: 6 })
     await run(since('2999-01-01'))
   })
@@ -117,6 +139,9 @@ found = [entry for entry in qat.query(order="asc") if entry.events and entry.eve
 qat.prove(found[0].id, policy=sys.argv[1])
 assert [entry.id for entry in qat.verify("set.zip", policy=sys.argv[1]).entries] == [entry.id for entry in found]
 print(len(found))`
-    assert.equal(await runPython(['-c', program, join(cluster.dir, 'policy')], path(), env('ward')), `${OWN.length}\n`)
+    assert.equal(
+      await runPython(['-c', program, join(cluster.dir, 'policy')], path(), env('ward')),
+      `${OWN.length}\n`,
+    )
   })
 })

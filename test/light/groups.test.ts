@@ -50,9 +50,16 @@ describe('the proof of an event leaf', () => {
       assert.deepEqual(new Uint8Array(file), bundle[part], part)
     }
     const { payload, payloadType } = decodeEnvelope(leaves[8]!)
-    const hashes = [...leaves.slice(5).map((leaf) => leafHash(leaf)), mth(leaves.slice(5, 8)), mth(leaves), sha256(pae(payloadType, payload)), sha256(bundle.records!)]
+    const hashes = [
+      ...leaves.slice(5).map((leaf) => leafHash(leaf)),
+      mth(leaves.slice(5, 8)),
+      mth(leaves),
+      sha256(pae(payloadType, payload)),
+      sha256(bundle.records!),
+    ]
     const formats = readFileSync(new URL('../../src/FORMATS.md', import.meta.url), 'utf8')
-    for (const value of [fromUtf8(bundle.entry), fromUtf8(payload), ...hashes.map(toHex)]) assert.ok(formats.includes(value), value)
+    for (const value of [fromUtf8(bundle.entry), fromUtf8(payload), ...hashes.map(toHex)])
+      assert.ok(formats.includes(value), value)
   })
 
   it('has a verified signature only with its records', async () => {
@@ -69,29 +76,44 @@ describe('the proof of an event leaf', () => {
   it('is renewed from hash tiles', async () => {
     const longer = [...leaves, utf8('later')]
     const tiles = new TileSource(async () => concat(...longer.map((leaf) => leafHash(leaf))))
-    const { size, entrySignature } = await proven(await renewBundle(bundle, await certify(treeOf(longer).checkpoint), tiles))
+    const { size, entrySignature } = await proven(
+      await renewBundle(bundle, await certify(treeOf(longer).checkpoint), tiles),
+    )
     assert.deepEqual([size, entrySignature], [11, 'verified'])
   })
 
   it('has decoders that accept one encoding, and throw only their own errors', () => {
     const targets = [
-      [mutationsOf(bundle.entry, '"group"', 140), (bytes: Uint8Array) => encodeEnvelope(decodeEnvelope(bytes))],
-      [mutationsOf(decodeEnvelope(leaves[8]!).payload, '{', 120), (bytes: Uint8Array) => encodeGroupStatement(decodeGroupStatement(bytes))],
+      [
+        mutationsOf(bundle.entry, '"group"', 140),
+        (bytes: Uint8Array) => encodeEnvelope(decodeEnvelope(bytes)),
+      ],
+      [
+        mutationsOf(decodeEnvelope(leaves[8]!).payload, '{', 120),
+        (bytes: Uint8Array) => encodeGroupStatement(decodeGroupStatement(bytes)),
+      ],
     ] as const
     for (const [mutations, recode] of targets)
-      fc.assert(fc.property(mutations, (bytes) => assert.deepEqual(verdictOn(() => recode(bytes)) ?? bytes, bytes)), { numRuns: 500 })
+      fc.assert(
+        fc.property(mutations, (bytes) => assert.deepEqual(verdictOn(() => recode(bytes)) ?? bytes, bytes)),
+        { numRuns: 500 },
+      )
   })
 
   it('is refused after any change to its group record, also in a set', async () => {
     const changed = fc.oneof(
       mutationsOf(bundle.records!, '"group"', 400).map((records) => [{ ...bundle, records }]),
-      mutationsOf(proofSetOf(bundle), '"eventPath"', 160).map((set) => verdictOn(() => [...bundlesOf(decodeProofSet(set), bundle.policy)]) ?? []),
+      mutationsOf(proofSetOf(bundle), '"eventPath"', 160).map(
+        (set) => verdictOn(() => [...bundlesOf(decodeProofSet(set), bundle.policy)]) ?? [],
+      ),
     )
-    await fc.assert(fc.asyncProperty(changed, async (bundles) => {
-      for (const each of bundles) {
-        const verdict = await verifyBundle(suite, each)
-        assert.ok(!verdict.ok && verdict.code !== 'internal' && !verdict.unfit)
-      }
-    }))
+    await fc.assert(
+      fc.asyncProperty(changed, async (bundles) => {
+        for (const each of bundles) {
+          const verdict = await verifyBundle(suite, each)
+          assert.ok(!verdict.ok && verdict.code !== 'internal' && !verdict.unfit)
+        }
+      }),
+    )
   })
 })
