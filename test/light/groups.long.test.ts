@@ -15,6 +15,8 @@ import { python, runPython } from '../proofs/python.ts'
 import { envelopeJson, event, type TestCluster } from '../support/cluster.ts'
 import { startSingleNode } from '../support/single-node.ts'
 
+const WARD = 'https://ci.example/ward'
+
 /** The text, and all that its runs of base64 decode to. */
 function decoded(text: string): string {
   const runs = text.match(/[A-Za-z0-9+/]{16,}/g) ?? []
@@ -59,7 +61,7 @@ describe('proofs of grouped events', function () {
     await admin.call('token.add', {
       name: 'ward',
       role: 'reader',
-      sources: ['/ward*'],
+      sources: [`${WARD}*`],
       sha256: hash('sha256', 'ward'),
     })
     const payload = (source: string, i: number) =>
@@ -73,17 +75,19 @@ describe('proofs of grouped events', function () {
           }),
         ),
       )
-    const payloads = Array.from({ length: 259 }, (_, i) => payload(OWN.includes(i) ? '/ward' : '/other', i))
+    const payloads = Array.from({ length: 259 }, (_, i) =>
+      payload(OWN.includes(i) ? WARD : 'https://ci.example/other', i),
+    )
     for (const part of [payloads.slice(0, 256), payloads.slice(256)]) {
       const group = await signGroup(part, cluster.ledger, cluster.submitter, randomBytes)
       events.push(...eventLeavesOf(group))
       const leaves = group.leaves!.map(envelopeJson)
       await admin.call('entry.submit', { entry: leaves.at(-1)!, events: leaves.slice(0, -1), wait: 'final' })
     }
-    lone = await signEntry(PAYLOAD_TYPES.event, payload('/ward/lone', 999), cluster.submitter)
+    lone = await signEntry(PAYLOAD_TYPES.event, payload(`${WARD}/lone`, 999), cluster.submitter)
     await admin.call('entry.submit', { entry: envelopeJson(lone), wait: 'final' })
     await run(['prove', events[100]!.id, '--out', 'one'])
-    await run(['prove', '--source', '/ward', '--out', 'set.zip'])
+    await run(['prove', '--source', WARD, '--out', 'set.zip'])
   })
   after(() => cluster?.close())
 
@@ -100,7 +104,6 @@ describe('proofs of grouped events', function () {
   it('are at most 1.1 times as large as that of a lone entry', async () => {
     await run(['prove', lone.id, '--out', 'lone'])
     const ratio = (await bytesOf('one')).length / (await bytesOf('lone')).length
-    console.log('RATIO', ratio, (await bytesOf('lone')).length)
     assert.ok(ratio <= 1.1, `${ratio}`)
   })
 
@@ -135,7 +138,7 @@ describe('proofs of grouped events', function () {
   it('are read, fetched and verified by the Python client', async function () {
     if (!python) this.skip()
     const program = `import sys, qat_audit as qat
-found = [entry for entry in qat.query(order="asc") if entry.events and entry.events[0]["source"] == "/ward"]
+found = [entry for entry in qat.query(order="asc") if entry.events and entry.events[0]["source"] == "${WARD}"]
 qat.prove(found[0].id, policy=sys.argv[1])
 assert [entry.id for entry in qat.verify("set.zip", policy=sys.argv[1]).entries] == [entry.id for entry in found]
 print(len(found))`

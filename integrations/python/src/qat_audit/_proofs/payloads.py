@@ -27,10 +27,13 @@ from .keys import PublicKey, read_ed25519_jwk, read_record_key
 from .notes import KEY_NAME
 from .tree import Tree, sha256
 
-GENESIS, MEMBER, SEAL, CHANGE, DECISION, EPOCH, GROUP, *_NEVER_LEAVES = (
+GENESIS, MEMBER, SEAL, CHANGE, DECISION, EPOCH, GROUP = (
     f"application/vnd.quantum-audit-trail.{kind}+json"
-    for kind in "genesis member seal change decision epoch group status vote acknowledgement audit".split()
+    for kind in ("genesis", "member", "seal", "change", "decision", "epoch", "group")
 )
+_NEVER_LEAVES = [
+    f"application/vnd.quantum-audit-trail.{kind}+json" for kind in ("status", "vote", "acknowledgement", "audit")
+]
 #: The latest protocol version that this package implements.
 RULES = 3
 EPOCH_TYPE, EPOCH_SOURCE = "dev.quantum-audit-trail.epoch.v1", "/epochs"
