@@ -14,7 +14,7 @@ import { FLAG, main, OptionsError, parseCommandLine, wholeNumber } from './suppo
 const HELP = `Usage: npm run sim -- [options]
 
 Simulates production code under seeded faults (test/README.md). Each seed runs a whole cluster. Every fourth also runs one
-store with pruning, the scrubber and an archive.
+store with pruning, the scrubber and an archive, and every fifth a second cluster with signed groups.
 
   --seeds N            number of seeds (1000)
   --start S            the first seed (0)
@@ -29,7 +29,8 @@ store with pruning, the scrubber and an archive.
   --oldCopies 0|1      whether an old copy of one honest node's disk is restored
   --wrongClocks 0|1    whether monotonic clocks have fractions, and one wall clock jumps far ahead and back
   --lateBlocks 0|1     whether a liar freezes the time or lets it drift, or all machines are down for minutes
-  --epochs 0|1         whether the ledger has protocol version 2, and nodes close and prove epochs (0)
+  --epochs 0|1         whether the ledger has protocol version 2 or later, and nodes close and prove epochs (0)
+  --groups never|always|later   whether the ledger has protocol version 3; the seed then runs only one cluster
   --signatures real|stand-in
   --hybrid never|always|later   whether certificates need Ed25519 signatures, too
 
@@ -54,15 +55,18 @@ function readOptions(args: readonly string[]) {
     epochs: { type: 'string' },
     signatures: { type: 'string' },
     hybrid: { type: 'string' },
+    groups: { type: 'string' },
     only: { type: 'string' },
   })
-  const { signatures, hybrid, only } = values
+  const { signatures, hybrid, groups, only } = values
   if (only !== undefined && only !== 'cluster' && only !== 'store')
     throw new OptionsError('usage', `--only must be cluster or store, not "${only}".`)
   if (signatures !== undefined && signatures !== 'real' && signatures !== 'stand-in')
     throw new OptionsError('usage', `--signatures must be real or stand-in, not "${signatures}".`)
   if (hybrid !== undefined && hybrid !== 'never' && hybrid !== 'always' && hybrid !== 'later')
     throw new OptionsError('usage', `--hybrid must be never, always or later, not "${hybrid}".`)
+  if (groups !== undefined && groups !== 'never' && groups !== 'always' && groups !== 'later')
+    throw new OptionsError('usage', `--groups must be never, always or later, not "${groups}".`)
   const number = (
     name: 'nodes' | 'liars' | 'admins' | 'oldCopies' | 'wrongClocks' | 'lateBlocks' | 'epochs',
     min: number,
@@ -81,6 +85,7 @@ function readOptions(args: readonly string[]) {
     ...number('epochs', 0, 1),
     ...(signatures && { signatures }),
     ...(hybrid && { hybrid }),
+    ...(groups && { groups }),
     ...(only && { only }),
   }
   const { nodes, liars = 0 } = fixed

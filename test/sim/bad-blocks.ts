@@ -3,6 +3,7 @@ import type { Block as RaftBlock } from '../../consensus/types.ts'
 import { toHex, utf8 } from '../../src/bytes.ts'
 import { keyId } from '../../src/crypto/keys.ts'
 import type { Signer } from '../../src/crypto/suite.ts'
+import type { JsonObject } from '../../src/json.ts'
 import type { Block } from '../../src/ledger/block.ts'
 import { encodeChange } from '../../src/ledger/change.ts'
 import { encodeEnvelope, signEnvelope } from '../../src/ledger/dsse.ts'
@@ -13,8 +14,10 @@ import { encodeSeal, type Seal } from '../../src/ledger/seal.ts'
 import { leafHash } from '../../src/merkle/hash.ts'
 import { encodeEntryBundle } from '../../src/merkle/tiles.ts'
 import type { Random } from '../consensus/sim/random.ts'
+import { FALSE_GROUPS, type GroupForge, groupLeaves } from '../support/false-groups.ts'
 import { mth } from '../support/naive-tree.ts'
 import { LEDGER, type NodeKeys } from './cast.ts'
+import { EARLY_GROUP, seededBytes } from './groups.ts'
 
 export interface Forge {
   readonly random: Random
@@ -68,9 +71,32 @@ const FLAWS = {
 export type FlawName = keyof typeof FLAWS
 const NAMES = Object.keys(FLAWS) as FlawName[]
 
+/** Adds a false group, or before protocol version 3 a valid one, and counts it by its kind. */
+export function withFalseGroup(counts: Record<string, number>): Flaw {
+  return async ({ random, keys, narrow, membership }, block) => {
+    const members = membership()
+    if (!members) return {}
+    const forge: GroupForge = {
+      ledger: LEDGER,
+      signer: keys.gateway,
+      unpermitted: narrow,
+      victim: keyId(members.submitters.find(({ name }) => name === 'client-0')!.key),
+      event: () => eventOf(`lie-${random.next()}`, '/liar'),
+      randomBytes: seededBytes(random),
+    }
+    const [kind, make] =
+      members.rules < 3 ? ([EARLY_GROUP, groupLeaves] as const) : random.pick(Object.entries(FALSE_GROUPS))
+    counts[kind] = (counts[kind] ?? 0) + 1
+    return more(block, ...(await make(forge)))
+  }
+}
+
 /** `block` with a flaw. The header that Raft sees is right. */
-export async function spoil(forge: Forge, block: Block): Promise<RaftBlock> {
-  const flaw: Flaw = FLAWS[forge.random.pick(NAMES)]
+export async function spoil(
+  forge: Forge,
+  block: Block,
+  flaw: Flaw = FLAWS[forge.random.pick(NAMES)],
+): Promise<RaftBlock> {
   const { leaves = block.leaves.slice(0, -1), seal = {} } = await flaw(forge, block)
   const said: Seal = { ...block.seal, count: leaves.length, entriesRoot: mth(leaves), ...seal }
   const { height, term, previous } = block.seal
@@ -93,9 +119,14 @@ function more(block: Block, ...leaves: Uint8Array[]): Partial<Flawed> {
 }
 
 function event(signer: Signer, source: string, { seal }: Block): Promise<Entry> {
-  const told = {
+  const told = eventOf(`lie-${seal.height}-${seal.term}`, source)
+  return signEntry(PAYLOAD_TYPES.event, utf8(JSON.stringify(told)), signer)
+}
+
+function eventOf(id: string, source: string): JsonObject {
+  return {
     specversion: '1.0',
-    id: `lie-${seal.height}-${seal.term}`,
+    id,
     source,
     type: 'dev.sim.lie.told',
     subject: 'lie',
@@ -103,7 +134,6 @@ function event(signer: Signer, source: string, { seal }: Block): Promise<Entry> 
     datacontenttype: 'application/json',
     data: {},
   }
-  return signEntry(PAYLOAD_TYPES.event, utf8(JSON.stringify(told)), signer)
 }
 
 /** A change that would be right if it stood in the block alone. */

@@ -10,6 +10,7 @@ import type { Membership } from '../../src/ledger/membership.ts'
 import { mth } from '../support/naive-tree.ts'
 import type { Blocks } from './blocks.ts'
 import { LEDGER } from './cast.ts'
+import { groupFlaw, isSignatureLeaf } from './group-twin.ts'
 
 /** Beyond the 10 s that the ledger allows, by as much as clocks are off here. */
 const FUTURE_MS_MAX = 20_000
@@ -17,7 +18,7 @@ const FUTURE_MS_MAX = 20_000
 interface Told {
   readonly payload: string
   readonly payloadType: string
-  readonly signatures: readonly { readonly keyid: string; readonly sig: string }[]
+  readonly signatures: readonly { readonly keyid: string; readonly sig: string; readonly group?: object }[]
 }
 
 export interface ChainRules {
@@ -63,6 +64,8 @@ export class ChainTwin {
     const members = this.#rules.membership(block.id)
     const proposer = members.validators.find((validator) => validator.name === seal.proposer)
     this.#signed(block.leaves.at(-1)!, proposer?.nodeKey, () => fail('its seal is not signed by a validator'))
+    const flaw = groupFlaw(block.leaves, members.rules)
+    if (flaw) fail(flaw)
     const told = entries.map(read)
     if (told.filter(isChange).length > 1) fail('two changes')
     for (const [i, entry] of told.entries()) {
@@ -77,7 +80,9 @@ export class ChainTwin {
       }
       const [signature] = entry.signatures
       const submitter = members.submitters.find(({ key }) => keyId(key) === signature?.keyid)
-      this.#signed(entries[i]!, submitter?.key, () => fail('an entry that no submitter has signed'))
+      if (!signature?.group)
+        this.#signed(entries[i]!, submitter?.key, () => fail('an entry that no submitter has signed'))
+      if (isSignatureLeaf(entry)) continue
       const events = [JSON.parse(fromUtf8(bytesOf(entry)))].flat() as { source: string; type: string }[]
       for (const { source, type } of events) {
         const may = covers(submitter?.sources, source) && covers(submitter?.types, type)

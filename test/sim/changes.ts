@@ -45,7 +45,7 @@ interface View extends MembershipView {
 
 /** Makes what the wish comes to, given the members of the moment; undefined if there is nothing to do any more. */
 type Wish = (view: View) => Wanted | undefined
-type Wanted = Pick<Change, 'what'> & Partial<Pick<Change, 'cosigners' | 'adminQuorum'>>
+type Wanted = Pick<Change, 'what'> & Partial<Pick<Change, 'cosigners' | 'adminQuorum' | 'rules'>>
 
 const THINK_MS_MAX = 2_500
 const TIMEOUT_MS_MAX = 4_000
@@ -92,6 +92,18 @@ export class Administrator {
       for (const node of this.#world.nodes) {
         if (this.#forgetful(node)) await this.#pursue('renewals', (view) => this.#renewal(view, node))
       }
+    }
+  }
+
+  /** Activates this protocol version. */
+  async activate(rules: number): Promise<void> {
+    const wish: Wish = ({ records, cosigners, rules: active }) => {
+      const put = records.find(({ kind }) => kind === 'admin')!
+      return active === rules ? undefined : { what: { put }, cosigners, rules }
+    }
+    while (!this.stopped && this.#view()?.rules !== rules) {
+      await this.#sleep(this.#world.random.int(100, 2 * THINK_MS_MAX))
+      await this.#pursue('protocol versions', wish)
     }
   }
 

@@ -3,7 +3,7 @@
  * not come, asks how far an entry is, and queries. What they were told, and when, is the history that is judged.
  */
 
-import type { Submission } from '../../node/api/results.ts'
+import type { EntrySubmission, Submission } from '../../node/api/results.ts'
 import { STAGES, type Stage } from '../../node/api/stages.ts'
 import type { LedgerNode } from '../../node/ledger/node.ts'
 import { utf8 } from '../../src/bytes.ts'
@@ -11,10 +11,12 @@ import type { Signer } from '../../src/crypto/suite.ts'
 import { errorCode, errorMessage, QatError } from '../../src/errors.ts'
 import type { JsonObject } from '../../src/json.ts'
 import { type Entry, signEntry } from '../../src/ledger/entry.ts'
+import { signGroup } from '../../src/ledger/group.ts'
 import { PAYLOAD_TYPES } from '../../src/ledger/payload-types.ts'
 import type { Random } from '../consensus/sim/random.ts'
-import { GUEST } from './cast.ts'
+import { GUEST, LEDGER } from './cast.ts'
 import { isDiskFault } from './disk.ts'
+import { type CountGroup, seededBytes } from './groups.ts'
 import type { Call, History } from './history.ts'
 import type { SimNode } from './node.ts'
 import type { Timeline } from './timeline.ts'
@@ -25,6 +27,8 @@ export interface ClientWorld {
   readonly nodes: readonly SimNode[]
   readonly history: History
   readonly thinkMaxMs: number
+  /** Set if clients also sign groups. */
+  readonly countGroup?: CountGroup | undefined
   fail(finding: string): void
 }
 
@@ -33,6 +37,8 @@ const PRINCIPAL = { name: 'sender', sources: ['*'], types: ['*'] }
 /** Tries of one event before a client gives it up. */
 const TRIES_MAX = 6
 const NETWORK_MS_MAX = 20
+/** On average, whatever a client's pace: groups would otherwise take most of the simulator's time. */
+const GROUPS_EVERY_MS = 2_500
 /** Codes that an honest cluster may answer to what these clients send. */
 const EXPECTED = new Set([
   'overloaded',
@@ -67,9 +73,11 @@ export class Client {
 
   /** Works until it is told to stop. */
   async run(): Promise<void> {
-    const { random, thinkMaxMs } = this.#world
+    const { random, thinkMaxMs, countGroup } = this.#world
     while (!this.stopped) {
       await this.#sleep(random.int(1, thinkMaxMs))
+      if (countGroup && random.chance(thinkMaxMs / 2 / GROUPS_EVERY_MS))
+        void (random.chance(0.3) ? this.logTogether() : this.#logGroups())
       const choice = random.next()
       if (choice < 0.1) await this.logTogether()
       else if (choice < 0.65) await this.log()
@@ -101,7 +109,7 @@ export class Client {
     await Promise.all(at.map((node) => this.#send(sent, node, 'final')))
   }
 
-  /** Logs several new events at one moment, so that a gateway signs them as one entry, and some also at another node. */
+  /** Logs several new events at one moment, so that a gateway signs them together, and some also at another node. */
   async logTogether(): Promise<void> {
     const { random, nodes } = this.#world
     const [first, second] = [random.pick(nodes), random.pick(nodes)]
@@ -112,6 +120,73 @@ export class Client {
       return at.map((node) => this.#send(sent, node, random.pick(STAGES)))
     })
     await Promise.all(calls.flat())
+  }
+
+  /** Signs new events as one group, or as two at once that have all of their events in common, or some. */
+  async #logGroups(): Promise<void> {
+    const { random } = this.#world
+    const events = Array.from({ length: random.int(3, 6) }, () =>
+      this.#event(`${this.name}-${this.#count++}`),
+    )
+    const overlapping = [events.slice(0, -1), events.slice(1)]
+    const groups = random.pick([[events], [events], [events, events.toReversed()], overlapping])
+    await Promise.all(
+      groups.map(async (group) => {
+        await this.#sleep(random.pick([1, 20, 500]))
+        await this.#logGroup(group, groups === overlapping)
+      }),
+    )
+  }
+
+  /**
+   * Sends the group to one node after another, now and then with new salts or as a batch entry.
+   * @param overlaps another group has some of the events. Only one of the two can be ordered, so pending promises nothing.
+   */
+  async #logGroup(events: readonly JsonObject[], overlaps: boolean): Promise<void> {
+    const { random, nodes, history, countGroup } = this.#world
+    const stage = overlaps ? 'final' : random.pick(STAGES)
+    let entry = await this.#signTogether(events)
+    for (let tries = 0; tries < TRIES_MAX && !this.stopped; tries++) {
+      const [node, timeoutMs, sent] = [random.pick(nodes), random.int(300, 6_000), entry]
+      const calls = events.map(({ id }) => history.submits(this.name, String(id), node.name, stage))
+      const answer = await this.#call(
+        calls[0]!,
+        node,
+        timeoutMs,
+        (ledger): Promise<EntrySubmission | QatError> => {
+          for (const call of calls) call.incarnation = calls[0]!.incarnation
+          const isEarly = ledger.view().membership.rules === 2
+          return ledger.submit(sent, stage, timeoutMs).catch((error: QatError) => {
+            if (error.code === 'groups-not-active' ? isEarly : error.code === 'event-conflict' && overlaps)
+              return error
+            throw error
+          })
+        },
+      )
+      if (answer instanceof QatError && answer.code === 'event-conflict') {
+        countGroup!('overlapping')
+        const others = events.filter((_, i) => !(answer.facts.earlier as number[]).includes(i))
+        return others.length > 0 ? this.#logGroup(others, true) : undefined
+      }
+      if (answer instanceof QatError) {
+        countGroup!('refused before version 3')
+        await this.#sleep(random.int(1, 1_000))
+      } else if (answer && !(overlaps && answer.status === 'pending')) {
+        if (answer.duplicate) countGroup!('repeated')
+        for (const [i, call] of calls.entries()) history.answered(call, answer.events?.[i] ?? answer)
+        this.#ids.push(random.pick(answer.events ?? [answer]).id)
+        if ((answer.status !== 'pending' || stage === 'pending') && random.chance(0.8)) return
+      }
+      if (random.chance(0.5)) entry = await this.#signTogether(events, !overlaps && random.chance(0.3))
+    }
+  }
+
+  #signTogether(events: readonly JsonObject[], asBatch = false): Promise<Entry> {
+    if (asBatch) return signEntry(PAYLOAD_TYPES.batch, utf8(JSON.stringify(events)), this.#signer)
+    const payloads = events.map((event) => utf8(JSON.stringify(event)))
+    return payloads.length === 1
+      ? signEntry(PAYLOAD_TYPES.event, payloads[0]!, this.#signer)
+      : signGroup(payloads, LEDGER, this.#signer, seededBytes(this.#world.random))
   }
 
   async #send({ key, event, entry }: Sent, node: SimNode, stage: Stage): Promise<Submission | undefined> {

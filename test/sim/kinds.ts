@@ -1,6 +1,7 @@
 /** Everything that can happen in a simulation: a run of some hundred seeds in which one never did has a gap. */
 
 import { FAULT_KINDS } from './faults.ts'
+import { GROUP_KINDS } from './groups.ts'
 import { LONG_OUTAGES } from './late-blocks.ts'
 import { BACKDATING, LIES } from './lies.ts'
 import { STORE_KINDS } from './store/simulation.ts'
@@ -16,12 +17,14 @@ const CHANGES = [
   'guests',
   'quorums',
   'Ed25519 keys',
+  'protocol versions',
 ]
 
 const KINDS = [
   ...FAULT_KINDS,
   'oldCopies',
   ...STORE_KINDS,
+  ...GROUP_KINDS,
   ...CLOCK_FAULTS,
   LONG_OUTAGES,
   ...[...LIES, ...BACKDATING].map((lie) => `lie: ${lie}`),

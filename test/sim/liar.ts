@@ -7,6 +7,7 @@
  *   equivocates      it seals two blocks for one height and term, or one seal twice, and shows each half of the others
  *                    one, but not always the same
  *   proposes badly   blocks that nobody may take: see `bad-blocks.ts`
+ *   forges groups    in a simulation with signed groups: see `../support/false-groups.ts`
  *   strays           its blocks do not stand on what it was elected for
  *   is deaf          to entries that some nodes forward, or that some submitters sign
  *   is silent        about blocks, for a while, or for ever
@@ -49,7 +50,7 @@ import { signCosignature } from '../../src/notes/cosignature.ts'
 import { signEd25519Lines } from '../../src/notes/ed25519-line.ts'
 import { type NoteSignature, parseNote, printNote } from '../../src/notes/note.ts'
 import { Attacks, type AttackTools } from './attacks.ts'
-import { spoil } from './bad-blocks.ts'
+import { spoil, withFalseGroup } from './bad-blocks.ts'
 import { breakEd25519, LEDGER } from './cast.ts'
 import { falseAnswer, garbage } from './false-answers.ts'
 import { LIES, type Lie } from './lies.ts'
@@ -59,6 +60,8 @@ import { signAnew } from './suite.ts'
 export type LiarTools = Omit<AttackTools, 'tells' | 'send' | 'victims'> & {
   /** How often each lie was told. */
   readonly counts: Record<string, number>
+  /** Whether it puts false groups into its blocks, beside the lies that it chooses. */
+  readonly forgesGroups: boolean
 }
 
 const OLD_FRAMES_MAX = 200
@@ -100,6 +103,8 @@ export class Liar {
     const share = random.pick([0.15, 0.35, 1])
     const chosen = LIES.filter(() => random.chance(share))
     this.#lies = chosen.length > 0 ? chosen : [random.pick(LIES)]
+    // Other lies often keep it from leading.
+    if (tools.forgesGroups && random.chance(0.7)) this.#lies = []
     this.#fooled = new Set(names.filter(() => random.chance(0.5)))
     this.#attacks = new Attacks(name, {
       ...tools,
@@ -304,10 +309,14 @@ export class Liar {
   /** The append with a flaw in its last block, if that is of the liar's own making. */
   async #spoilt(append: Append): Promise<Append> {
     const last = append.blocks.at(-1)
-    if (last === undefined || !this.#tells('proposes badly', 0.3)) return append
+    if (last === undefined) return append
+    const { forgesGroups, random, counts } = this.#tools
+    const forges = forgesGroups && random.chance(0.5)
+    if (!forges && !this.#tells('proposes badly', 0.3)) return append
     const block = decodeBlock(last.body)
     if (block.seal.proposer !== this.#name) return append
-    return { ...append, blocks: [...append.blocks.slice(0, -1), await spoil(this.#tools, block)] }
+    const spoilt = await spoil(this.#tools, block, forges ? withFalseGroup(counts) : undefined)
+    return { ...append, blocks: [...append.blocks.slice(0, -1), spoilt] }
   }
 
   /** The second block of a height, to some who may hold the first. */

@@ -4,6 +4,7 @@
  */
 
 import { EDGES } from './mutants-edges.ts'
+import { GROUPS } from './mutants-groups.ts'
 import { ORDERING } from './mutants-ordering.ts'
 import { QKD } from './mutants-qkd.ts'
 import { STORE } from './mutants-store.ts'
@@ -25,6 +26,7 @@ const LATE_BLOCKS = ['--liars', '1', '--lateBlocks', '1']
 export const MUTANTS: readonly Mutant[] = [
   ...ORDERING,
   ...EDGES,
+  ...GROUPS,
   ...QKD,
   ...STORE,
   {

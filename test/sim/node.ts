@@ -16,11 +16,14 @@ import { equalBytes, fromU64 } from '../../src/bytes.ts'
 import { keyId } from '../../src/crypto/keys.ts'
 import type { PublicKey, SignatureSuite, Signer } from '../../src/crypto/suite.ts'
 import { errorMessage, InvariantError, QatError } from '../../src/errors.ts'
+import { decodePending } from '../../src/ledger/group.ts'
 import type { NodeMember } from '../../src/ledger/member.ts'
+import { GROUP_RULES } from '../../src/ledger/rules.ts'
 import type { Random } from '../consensus/sim/random.ts'
 import type { Cast, NodeKeys } from './cast.ts'
 import { type DiskCopy, type DiskPace, isDiskFault, SimDisk } from './disk.ts'
 import { type EpochFiles, lieAboutEpoch, startEpochs } from './epochs.ts'
+import { type CountGroup, seededBytes } from './groups.ts'
 import type { Judge, Judged } from './judge.ts'
 import { Liar } from './liar.ts'
 import { Life, MachineClock } from './life.ts'
@@ -47,6 +50,8 @@ export interface World {
   /** For nodes that have stopped by themselves, by the code of what stopped them. */
   readonly stops: Record<string, number>
   readonly lieCounts: Record<string, number>
+  /** Set if the ledger has signed groups, or is to get them. */
+  readonly countGroup?: CountGroup | undefined
   /** Where the others are found, as far as the operator of a node has to tell it. */
   hints(name: string): readonly PeerRecord[]
 }
@@ -114,7 +119,7 @@ export class SimNode implements Judged {
   constructor(name: string, honest: boolean, world: World) {
     this.name = name
     this.honest = honest
-    this.rules = world.cast.genesis.membership.rules
+    this.rules = world.countGroup ? GROUP_RULES : world.cast.genesis.membership.rules
     this.#world = world
     this.disk = new SimDisk(world.random, world.pace)
     this.clock = new MachineClock(world.timeline)
@@ -138,6 +143,7 @@ export class SimNode implements Judged {
       block: (height) => this.disk.peek(blockKey(height)),
       names: cast.names.filter((name) => name !== this.name),
       counts: lieCounts,
+      forgesGroups: this.#world.countGroup !== undefined,
       now: () => this.clock.now(),
       later: (ms, what) => timeline.after(ms, what),
       whisper: (to, topic, bytes) => network.gossip(this.name, to, topic, bytes),
@@ -228,7 +234,7 @@ export class SimNode implements Judged {
   }
 
   async #open(life: Life): Promise<void> {
-    const { cast, judge, network, random } = this.#world
+    const { cast, judge, network, random, countGroup } = this.#world
     const parts = await this.disk.open(life, {
       writes: (batch) => {
         this.passes('hands over a write')
@@ -239,6 +245,9 @@ export class SimNode implements Judged {
       changesFile: () => this.passes('hands over a write'),
     })
     const store = await LedgerStore.open(parts, cast.genesis, { fresh: !this.diskLost })
+    if (countGroup)
+      for (const bytes of await store.pending.all())
+        if (decodePending(bytes).leaves) countGroup('pending at a restart')
     await nameSpentKeys(store, this.#keyRing)
     await this.#chooseKeys(store)
     const { node, cosigner, gateway, peerId } = this.keys
@@ -263,6 +272,7 @@ export class SimNode implements Judged {
       network: this.#liar?.network(port) ?? this.#memory?.network(port, life) ?? port,
       clock: life,
       random: random.next,
+      randomBytes: seededBytes(random),
       suites: { urgent: suite, ordinary: suite, past: suite },
       nodeKey: this.#witnessed(node),
       cosigner,

@@ -4,6 +4,7 @@ import { defaultCosigners } from '../../src/ledger/membership.ts'
 import type { Random } from '../consensus/sim/random.ts'
 import { type Hybrid, NODES_MAX } from './cast.ts'
 import { FAULT_KINDS, type FaultKind } from './faults.ts'
+import type { Groups } from './groups.ts'
 import type { Weather } from './network.ts'
 import type { Pace } from './node.ts'
 
@@ -22,8 +23,10 @@ export interface SimOptions {
   readonly wrongClocks?: number
   /** 1: a liar backdates its blocks, or all machines are down for minutes (`late-blocks.ts`). */
   readonly lateBlocks?: number
-  /** 1: the ledger has protocol version 2, and nodes are asked to close epochs. No seed chooses this. */
+  /** 1: the ledger has protocol version 2 or later, and nodes are asked to close epochs. */
   readonly epochs?: number
+  /** By default every fifth seed runs a second cluster that has them (`groups.ts`). */
+  readonly groups?: Groups
   /** By default each seed runs a cluster, and every fourth also one store with its archive (`store/`). */
   readonly only?: 'cluster' | 'store'
 }
@@ -40,6 +43,9 @@ export interface Plan {
   readonly oldCopy: boolean
   readonly hybrid: Hybrid
   readonly epochs: boolean
+  readonly groups: Groups
+  /** The protocol version of block 1. */
+  readonly rules: number
   readonly pace: Pace
   readonly weather: Weather
   readonly kinds: readonly FaultKind[]
@@ -74,6 +80,8 @@ export function planOf(random: Random, options: SimOptions): Plan {
   const drawnHybrid = digits < 0.1 ? 'always' : digits < 0.3 ? 'later' : 'never'
   const rough = random.chance(0.7) ? random.next() : 0
   const delayMaxMs = random.pick([2, 10, 40, 120])
+  const epochs = options.epochs === 1
+  const { groups = 'never' } = options
   return {
     nodes,
     realSignatures: options.signatures === undefined ? drawn.real : options.signatures === 'real',
@@ -82,7 +90,9 @@ export function planOf(random: Random, options: SimOptions): Plan {
     newcomers: changes > 0 ? Math.min(newcomers, NODES_MAX - nodes) : 0,
     oldCopy,
     hybrid: options.hybrid ?? drawnHybrid,
-    epochs: options.epochs === 1,
+    epochs,
+    groups,
+    rules: groups === 'always' ? 3 : groups === 'later' || epochs ? 2 : 1,
     pace: {
       syncMaxMs: random.pick([2, 10, 40]),
       readMaxMs: random.chance(0.3) ? random.int(1, 5) : 0,

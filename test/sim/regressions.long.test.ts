@@ -13,5 +13,5 @@ describe('a simulated cluster of whole nodes', function () {
     })
   })
 
-  it('replays a seed to the last event with real signatures', () => assertReplays(17, 'real'))
+  it('replays a seed to the last event with real signatures', () => assertReplays(17, { signatures: 'real' }))
 })

@@ -141,8 +141,8 @@ const FOUND: readonly Regression[] = [
   },
 ]
 
-/** A seed has wrong clocks only if it found its fault with them. */
+/** A seed has wrong clocks, late blocks or groups only if it found its fault with them. */
 export const REGRESSIONS: readonly Regression[] = FOUND.map((regression) => ({
   ...regression,
-  options: { wrongClocks: 0, lateBlocks: 0, ...regression.options },
+  options: { wrongClocks: 0, lateBlocks: 0, groups: 'never', ...regression.options },
 }))

@@ -61,6 +61,11 @@ describe('a simulated cluster of whole nodes', () => {
 
   it('replays a seed to the last event', async function () {
     this.timeout(60_000)
-    await assertReplays(17, 'stand-in')
+    await assertReplays(17, { signatures: 'stand-in' })
+  })
+
+  it('replays a seed with signed groups', async function () {
+    this.timeout(60_000)
+    await assertReplays(17, { signatures: 'stand-in', groups: 'always', liars: 1, lateBlocks: 0 })
   })
 })

@@ -7,15 +7,18 @@
 import { useNativeCode } from '../../node/crypto/native.ts'
 import type { SignatureSuite } from '../../src/crypto/suite.ts'
 import { decodeEntry } from '../../src/ledger/entry.ts'
-import { DEFAULT_LIMITS, FOUNDING_LIMITS } from '../../src/ledger/genesis.ts'
+import { foundingLimits } from '../../src/ledger/genesis.ts'
 import type { NodeMember } from '../../src/ledger/member.ts'
 import { isHybrid } from '../../src/ledger/membership.ts'
+import { GROUP_RULES } from '../../src/ledger/rules.ts'
 import { Random } from '../consensus/sim/random.ts'
 import { type Cast, castOf, nodeMember } from './cast.ts'
 import { Administrator } from './changes.ts'
 import { Client } from './clients.ts'
 import { diagram } from './diagram.ts'
 import { injectFault, putBackOldCopy, type Stage } from './faults.ts'
+import { isSignatureLeaf } from './group-twin.ts'
+import type { CountGroup } from './groups.ts'
 import { type Call, type FinalChain, History } from './history.ts'
 import { Judge } from './judge.ts'
 import { checkComplete } from './judge-epochs.ts'
@@ -66,7 +69,7 @@ export async function simulate(seed: number, options: SimOptions = {}): Promise<
   const random = new Random(seed)
   const plan = planOf(random, options)
   const suite = plan.realSignatures ? synchronousSuite : standInSuite
-  const limits = plan.epochs ? FOUNDING_LIMITS : DEFAULT_LIMITS
+  const limits = foundingLimits(plan.rules)
   const cast = await castOf(plan.nodes, plan.newcomers, suite, plan.realSignatures, plan.hybrid, limits)
   const simulation = new Simulation(seed, plan, cast, random)
   // What no code catches ends a real process.
@@ -97,6 +100,8 @@ class Simulation {
   readonly #admins: Administrator[]
   /** Gives nodes that may have forgotten what they signed new keys, also after everything else has been healed. */
   readonly #renewer: Administrator
+  /** Activates protocol version 3, if the ledger is to get it later. */
+  readonly #upgrader: Administrator
   readonly #changes: Record<string, number> = {}
   readonly #history = new History(() => this.#timeline.now)
   readonly #stage: Stage
@@ -119,6 +124,7 @@ class Simulation {
     const judge = new Judge(cast.genesis, cast.suite, suspended, () => EPOCH + this.#timeline.now)
     const shared = { timeline: this.#timeline, random, judge, transcript: this.#transcript }
     const network = new SimNetwork(cast.names, shared)
+    const countGroup = plan.groups === 'never' ? undefined : this.#countGroup
     const world: World = {
       ...shared,
       cast,
@@ -129,6 +135,7 @@ class Simulation {
       accomplices: () => this.#nodes.filter((node) => !node.honest),
       stops: this.#stops,
       lieCounts: this.#lies,
+      countGroup,
       hints: (name) => this.#hints(name),
     }
     this.#judge = judge
@@ -141,6 +148,7 @@ class Simulation {
       nodes: this.#nodes,
       history: this.#history,
       thinkMaxMs,
+      countGroup,
       fail: (finding: string) => judge.fail(finding),
     }
     this.#clients = cast.clients.map((signer, i) => new Client(`client-${i}`, signer, clientWorld))
@@ -156,11 +164,17 @@ class Simulation {
     }
     this.#admins = Array.from({ length: plan.admins }, () => new Administrator(adminWorld))
     this.#renewer = new Administrator(adminWorld)
+    this.#upgrader = new Administrator(adminWorld)
     const later = (ms: number, event: () => void) => {
       this.#timeline.after(ms, () => this.#healed || event())
     }
     const clients = this.#clients
     this.#stage = { random, nodes: this.#nodes, clients, network, possible, faults: {}, later }
+  }
+
+  readonly #countGroup: CountGroup = (outcome) => {
+    const { faults } = this.#stage
+    faults[`group: ${outcome}`] = (faults[`group: ${outcome}`] ?? 0) + 1
   }
 
   fail(finding: string): void {
@@ -191,6 +205,8 @@ class Simulation {
     for (const client of this.#clients) void client.run()
     for (const admin of this.#admins) void admin.run()
     void this.#renewer.renew()
+    if (this.#plan.groups === 'later') void this.#upgrader.activate(GROUP_RULES)
+    if (this.#plan.groups !== 'never' && this.#plan.liars > 0) this.#promoteLiar()
     if (this.#plan.epochs) this.#requestEpochs()
     if (this.#plan.oldCopy) this.#stage.later(random.int(2_000, 6_000), () => putBackOldCopy(this.#stage))
     const fault = () => {
@@ -206,6 +222,15 @@ class Simulation {
     await this.#recover()
     if (this.#judge.violation === undefined) await this.#judgeTheEnd()
     if (this.#plan.epochs && this.#recovered && !this.#mayStandStill) await this.#judgeEpochs()
+  }
+
+  /** Only a leader can propose a false group. */
+  #promoteLiar(): void {
+    const { random, later } = this.#stage
+    later(random.int(1_000, 3_000), () => {
+      this.#handOver(this.#nodes.find(({ honest }) => !honest)!.name)
+      this.#promoteLiar()
+    })
   }
 
   #requestEpochs(): void {
@@ -272,7 +297,7 @@ class Simulation {
     // Liars are to be got rid of also where they lead when everything else is well.
     const liar = this.#nodes.find(({ honest }) => !honest)
     if (liar && random.chance(0.5)) this.#timeline.after(HANDOVER_MS, () => this.#handOver(liar.name))
-    for (const admin of this.#admins) admin.stopped = true
+    for (const admin of [...this.#admins, this.#upgrader]) admin.stopped = true
     this.#network.heal()
     this.#network.weather = FINE
     Object.assign(this.#plan.pace, { syncMaxMs: 5, readMaxMs: 0, verifyMaxMs: 0 })
@@ -408,7 +433,7 @@ class Simulation {
         ? this.#history.checkAmongLiars(this.#chain(), new Set(lost), honestly, this.#recovered)
         : this.#history.check(this.#chain(), new Set(lost))
     if (broken !== undefined) this.#judge.fail(broken)
-    if (this.#plan.admins > 0 && this.#recovered)
+    if ((this.#plan.admins > 0 || this.#plan.groups === 'later') && this.#recovered)
       for (const node of honest) await this.#followAsLightClient(node)
   }
 
@@ -430,6 +455,12 @@ class Simulation {
       if (block.seal.height === 0) continue
       for (const [i, leaf] of block.leaves.slice(0, -1).entries()) {
         const entry = decodeEntry(leaf)
+        if (isSignatureLeaf(entry.envelope)) {
+          const { name } = this.#judge.members
+            .before(block.id)
+            .submitterByKeyId.get(entry.envelope.signatures[0]!.keyid)!
+          this.#countGroup(name.startsWith('gateway') ? 'signed by a gateway' : 'signed by a client')
+        }
         entryAt.set(block.seal.firstIndex + i, entry.id)
         const ids = entry.claims.flatMap(({ id }) => (id === undefined ? [] : [id]))
         eventsAt.set(block.seal.firstIndex + i, ids)
