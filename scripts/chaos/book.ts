@@ -72,7 +72,8 @@ export class Book {
     const code = Math.max(stages[at]!, STAGE_CODES.indexOf(stage))
     stages[at] = code
     tellers[at]! |= 1 << node
-    leaves.set(fromHex(id, HASH_BYTES), at * HASH_BYTES)
+    // A retry may reach a node that lags, and that calls another leaf with this event pending.
+    if (STAGE_CODES[code] === stage) leaves.set(fromHex(id, HASH_BYTES), at * HASH_BYTES)
     this.acknowledged[STAGE_CODES[code]!]++
   }
 

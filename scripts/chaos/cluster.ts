@@ -31,7 +31,7 @@ const ANSWER_MS = 2_000
 const POLL_MS = 100
 const RPC_PORT = 8_480
 const PEER_PORT = 9_480
-const LEDGER = 'chaos.example/audit'
+export const LEDGER = 'chaos.example/audit'
 
 export class ChaosCluster {
   readonly names: readonly string[]

@@ -1,21 +1,25 @@
 /**
  * The clients. Each submits events at a fixed rate. It signs most of them itself and sends some through a node's
- * gateway. It retries an event at the next node until one acknowledges it.
+ * gateway, alone or as a group. It retries a submission at the next node until one acknowledges it.
  */
+
+import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Submission } from '../../node/api/results.ts'
+import type { EntrySubmission, Submission } from '../../node/api/results.ts'
 import type { Stage } from '../../node/api/stages.ts'
 import { type Client, createClient, RpcError } from '../../node/client/transport.ts'
 import { isAtLeast } from '../../node/ledger/intake/waiters.ts'
 import { fromUtf8, utf8 } from '../../src/bytes.ts'
 import type { Signer } from '../../src/crypto/suite.ts'
 import { errorMessage } from '../../src/errors.ts'
-import { type Json, type JsonObject, parseJson } from '../../src/json.ts'
+import { type JsonObject, parseJson } from '../../src/json.ts'
 import { signEntry } from '../../src/ledger/entry.ts'
+import { leavesOf, signGroup } from '../../src/ledger/group.ts'
 import { PAYLOAD_TYPES } from '../../src/ledger/payload-types.ts'
 import { ENTRY_BYTES_MAX } from '../../src/limits.ts'
 import type { Random } from '../../test/consensus/sim/random.ts'
 import type { Book } from './book.ts'
+import { LEDGER } from './cluster.ts'
 
 export interface LoadOptions {
   readonly urls: readonly string[]
@@ -27,10 +31,14 @@ export interface LoadOptions {
   readonly random: Random
   readonly book: Book
   /**
-   * Called for each submission that became final, with the number of its event and the time since the first attempt.
+   * Called for each submission that became final, with the number of its first event and the time since the first attempt.
    */
   readonly onFinal: (event: number, waitedMs: number) => void
 }
+
+type EventAnswer =
+  | Submission
+  | { readonly error: Pick<RpcError, 'message' | 'data'> & { readonly code: number } }
 
 const CLIENTS = 3
 /** Submissions in flight for one client, enough for an outage of some seconds. */
@@ -47,6 +55,9 @@ const ORDERED_SHARE = 0.1
  * event.
  */
 const GATEWAY_SHARE = 0.15
+/** Part of the submissions that have several events. */
+const GROUP_SHARE = 0.15
+const GROUP_EVENTS_MAX = 4
 
 export const SOURCE = 'https://chaos.example/load'
 
@@ -100,28 +111,27 @@ export class Load {
 
   async #submit(): Promise<void> {
     const { random, book, signer, onFinal } = this.#options
-    const number = book.submit()
+    const length = random.chance(GROUP_SHARE) ? random.int(2, GROUP_EVENTS_MAX) : 1
+    const numbers = Array.from({ length }, () => book.submit())
+    const events = numbers.map(eventOf)
     const began = performance.now()
     const draw = random.next()
     const stage: Stage =
       draw < PENDING_SHARE ? 'pending' : draw < PENDING_SHARE + ORDERED_SHARE ? 'ordered' : 'final'
     const first = random.int(0, this.#clients.length - 1)
     const what = random.chance(GATEWAY_SHARE)
-      ? { method: 'event.submit', params: { event: eventOf(number) } }
-      : { method: 'entry.submit', params: { entry: await signEvent(eventOf(number), signer) } }
+      ? { method: 'event.submit', params: length === 1 ? { event: events[0]! } : { events } }
+      : { method: 'entry.submit', params: await signEvents(events, signer) }
     const params = { ...what.params, wait: stage, timeoutMs: WAIT_MS }
 
     for (let attempt = 0; !this.#abandoned; attempt++) {
       const node = (first + attempt) % this.#clients.length
       try {
-        const { id, status } = await this.#clients[node]!.call<Submission>(what.method, params)
-        // After a timeout, the node returns the stage reached. `pending` is a promise only if the client asked for it,
-        // because only then has the node written the entry to its disk.
-        const isPromise = status !== 'pending' || stage === 'pending'
-        book.admit(number)
-        if (isPromise) book.acknowledge(number, status, node, id)
-        if (isAtLeast(status, stage)) {
-          if (status === 'final') onFinal(number, performance.now() - began)
+        const answer = await this.#clients[node]!.call<EntrySubmission>(what.method, params)
+        const answers: readonly EventAnswer[] = answer.events ?? [answer]
+        const stages = numbers.map((number, i) => this.#note(number, answers[i]!, stage, node))
+        if (stages.every((reached) => isAtLeast(reached, stage))) {
+          if (stages.every((reached) => reached === 'final')) onFinal(numbers[0]!, performance.now() - began)
           return
         }
       } catch (error) {
@@ -129,6 +139,18 @@ export class Load {
         await sleep(RETRY_MS)
       }
     }
+  }
+
+  /** Enters the answer for one event in the book, and returns its stage. Throws RpcError if the event was refused. */
+  #note(number: number, answer: EventAnswer, asked: Stage, node: number): Stage {
+    if ('error' in answer) throw new RpcError(answer.error.code, answer.error.message, answer.error.data)
+    const { book } = this.#options
+    const { id, status } = answer
+    book.admit(number)
+    // After a timeout, the node returns the stage reached. `pending` is a promise only if the client asked for it,
+    // because only then has the node written the entry to its disk.
+    if (status !== 'pending' || asked === 'pending') book.acknowledge(number, status, node, id)
+    return status
   }
 
   #refused(error: unknown): void {
@@ -150,7 +172,13 @@ function eventOf(number: number): JsonObject {
   }
 }
 
-async function signEvent(event: JsonObject, signer: Signer): Promise<Json> {
-  const { bytes } = await signEntry(PAYLOAD_TYPES.event, utf8(JSON.stringify(event)), signer)
-  return parseJson(fromUtf8(bytes), ENTRY_BYTES_MAX)
+/** The parameters of `entry.submit`, for an entry or a group. */
+async function signEvents(events: readonly JsonObject[], signer: Signer): Promise<JsonObject> {
+  const payloads = events.map((event) => utf8(JSON.stringify(event)))
+  const signed =
+    payloads.length === 1
+      ? await signEntry(PAYLOAD_TYPES.event, payloads[0]!, signer)
+      : await signGroup(payloads, LEDGER, signer, randomBytes)
+  const leaves = leavesOf(signed).map(({ bytes }) => parseJson(fromUtf8(bytes), ENTRY_BYTES_MAX))
+  return { entry: leaves.at(-1)!, ...(leaves.length > 1 && { events: leaves.slice(0, -1) }) }
 }

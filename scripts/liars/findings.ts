@@ -9,7 +9,6 @@ import { FILES } from '../../node/folder/layout.ts'
 import type { Json } from '../../src/json.ts'
 import { type Entry, entryFromJson } from '../../src/ledger/entry.ts'
 import type { Evidence } from '../../src/ledger/evidence.ts'
-import { EVIDENCE_EVENT_TYPE } from '../../src/ledger/evidence-event.ts'
 
 /** Blocks requested at the same time. */
 const WIDTH = 8
@@ -35,11 +34,11 @@ export async function readKeptEvidence(dirs: readonly string[]): Promise<(Eviden
   return folders.flat().map(({ evidence }) => evidence)
 }
 
-/** Reads the ledger's entries of the type for evidence, valid or not. */
-export async function readRecordedEvidence(url: string): Promise<Entry[]> {
+/** Reads the ledger's entries with events of this type. */
+export async function readRecorded(url: string, type: string): Promise<Entry[]> {
   const client = createClient(url, { timeoutMs: ANSWER_MS })
   const page = await client.call<{ readonly entries: readonly { readonly entry: Json }[] }>('entry.query', {
-    type: EVIDENCE_EVENT_TYPE,
+    type,
     limit: QUERY_LIMIT_MAX,
   })
   return page.entries.map(({ entry }) => entryFromJson(entry))

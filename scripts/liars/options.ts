@@ -11,12 +11,12 @@ Runs N real nodes and replaces one of them by a hostile process that has its key
 its acts in turn, while three clients submit through the honest nodes. Then checks every promise of the honest nodes.
 
   --nodes N      4 to ${VALIDATORS_MAX} (4)
-  --seconds S    how long the acts and the load last (60; all acts take five to six minutes); the current act
+  --seconds S    how long the acts and the load last (60; all acts take six to seven minutes); the current act
                  is completed
   --act NAME     only this act; may be repeated
   --qkd          links use QKD keys, from a simulated KME in each node
   --seed X       seed of the first act and of the load (random)
-  --rate R       entries per second, of three clients together (30)
+  --rate R       submissions per second, of three clients together (30)
   --dir D        new folder for nodes and logs, kept afterwards (a temporary one, kept if the run failed)
   --port P       ports from P upwards on 127.0.0.1 (23480)
   --json         one line of JSON at the end, on standard output
@@ -24,7 +24,7 @@ its acts in turn, while three clients submit through the honest nodes. Then chec
 Exit code 1 if one of these happens: honest nodes have different blocks, end, are accused or are cut off; an
 acknowledged entry is lost; an accepted entry never becomes final; no evidence names the liar after it signed
 contradictory statements; nothing becomes final for ${UNAVAILABLE_MS_MAX / 1_000} s, during the acts or after them; one entry waits ${WAIT_MS_MAX / 1_000} s;
-a block is ordered ${LATE_MS_MAX / 1_000} s after its time; an honest process uses more than ${RSS_MIB_MAX} MiB.
+a block is ordered ${LATE_MS_MAX / 1_000} s after its time; a false group is recorded; an honest process uses more than ${RSS_MIB_MAX} MiB.
 
 Acts:
 ${ACTS.map(({ name, description }) => `  ${name.padEnd(24)} ${description}`).join('\n')}

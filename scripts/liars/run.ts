@@ -6,6 +6,7 @@ import { opensslSuite } from '../../node/crypto/openssl.ts'
 import type { DevnetNode } from '../../node/devnet/devnet.ts'
 import { readNodeFolder } from '../../node/folder/layout.ts'
 import { counted } from '../../node/platform/text.ts'
+import { EVIDENCE_EVENT_TYPE } from '../../src/ledger/evidence-event.ts'
 import { Random } from '../../test/consensus/sim/random.ts'
 import { type Audited, audit, awaitSettled } from '../chaos/audit.ts'
 import { Availability } from '../chaos/availability.ts'
@@ -16,7 +17,8 @@ import type { Reporter } from '../chaos/reporter.ts'
 import { ACTS } from './acts/all.ts'
 import { untilServed } from './aftermath.ts'
 import { BlockTimes } from './block-times.ts'
-import { readBlockHashes, readKeptEvidence, readPeakRssMiB, readRecordedEvidence } from './findings.ts'
+import { readBlockHashes, readKeptEvidence, readPeakRssMiB, readRecorded } from './findings.ts'
+import { FALSE_EVENT_TYPE } from './hostile/forge.ts'
 import { HostileProcess } from './hostile-process.ts'
 import { accusationsOf, accusedIn, blamedIn, type Counts, faultsOf, isServed, splitsOf } from './judge.ts'
 import type { Options } from './options.ts'
@@ -193,11 +195,10 @@ class LiarRun {
     const { membership } = genesis
     const dirs = this.#honest.map((name) => this.#node(name).dir)
     const kept = await accusationsOf(opensslSuite, await readKeptEvidence(dirs), membership, this.#liar)
-    const recorded = await accusedIn(
-      opensslSuite,
-      await readRecordedEvidence(this.#cluster.url(this.#honest[0]!)),
-      membership,
-    )
+    const url = this.#cluster.url(this.#honest[0]!)
+    const forged = await readRecorded(url, FALSE_EVENT_TYPE)
+    if (forged.length > 0) others.push(`${forged.length} events of false groups are in the chain`)
+    const recorded = await accusedIn(opensslSuite, await readRecorded(url, EVIDENCE_EVENT_TYPE), membership)
     const logs = await Promise.all(dirs.map((dir) => readFile(join(dir, 'log'), 'utf8')))
     const counts: Counts = {
       byAct: this.#hostile.performed,

@@ -6,7 +6,7 @@ import { run, scratch } from '../cli/run-qat.ts'
 import { freeDevnetPort } from '../support/free-ports.ts'
 
 const LIARS = fileURLToPath(new URL('../../scripts/liars.ts', import.meta.url))
-const TOLD = ['two-votes', 'false-commit', 'garbage', 'refusing-leader']
+const TOLD = ['two-votes', 'false-commit', 'garbage', 'refusing-leader', 'mixed-group-leader']
 
 describe('a short run with a liar', function () {
   this.timeout(300_000)

@@ -3,6 +3,13 @@ import type { Act } from './act.ts'
 import { farTwoVotes, strandingCandidacy, strandingLeader } from './departures.ts'
 import { falseEvidence, falseRefusals, junkLate } from './entries.ts'
 import { flood, garbage, oversized, replays } from './frames.ts'
+import {
+  falseGroups,
+  misnamedGroupLeader,
+  mixedGroupLeader,
+  partialGroupLeader,
+  shiftedGroupLeader,
+} from './groups.ts'
 import { rejects, unreadAnswers } from './loads.ts'
 import { absurdTimes, falseCommit, rivalAppend, silentSockets } from './old-attacks.ts'
 import { madeUpKeys } from './qkd.ts'
@@ -57,6 +64,7 @@ export const ACTS: readonly Act[] = [
   falseLeads,
   unsignedLeader,
   falseHandover,
+  partialGroupLeader,
   falseReplies,
   twoSeals,
   offBaseLeader,
@@ -66,16 +74,20 @@ export const ACTS: readonly Act[] = [
   falseRefusals,
   slowLeader,
   junkLate,
+  mixedGroupLeader,
   falseStatus,
+  falseGroups,
   twoTrees,
   deafLeader,
   falseAnswers,
   silentSockets,
   gossipFlood,
+  shiftedGroupLeader,
   foreignTopics,
   rejects,
   driftingLeader,
   falseEvidence,
+  misnamedGroupLeader,
   madeUpKeys,
   unreadAnswers,
   falseMemory,

@@ -14,6 +14,7 @@ import { acknowledgementMessage } from '../../../src/ledger/acknowledgement.ts'
 import { decodeEnvelope } from '../../../src/ledger/dsse.ts'
 import type { Entry } from '../../../src/ledger/entry.ts'
 import type { Genesis } from '../../../src/ledger/genesis.ts'
+import { leavesOf } from '../../../src/ledger/group.ts'
 import { decodeSeal } from '../../../src/ledger/seal.ts'
 import { voteMessage } from '../../../src/ledger/vote.ts'
 import { Chain, refOf } from './chain.ts'
@@ -38,6 +39,8 @@ export interface Behaviour {
   readonly orders?: (entry: Entry) => boolean
   /** As leader: minimum time between blocks. */
   readonly blockMs?: number
+  /** As leader: leaves that it adds to its next block. */
+  readonly adds?: () => readonly Entry[]
   /** As leader: maximum number of entries in a block. */
   readonly blockEntries?: number
   /** As leader: the time of its next block, in ms since 1970. That of the block before is the least. */
@@ -161,7 +164,7 @@ export class Follower {
     const before = this.chain.stateAfter(raft.tail.hash)
     if (!before) return
     const opens = raft.needsOpening
-    const entries = opens ? [] : this.#next(blockEntries)
+    const entries = opens ? [] : [...this.#next(blockEntries), ...(this.behaviour.adds?.() ?? [])]
     if (!opens && entries.length === 0) return
     const { term } = raft
     const block = await this.chain.forge(before, {
@@ -175,7 +178,7 @@ export class Follower {
     this.driver.propose(this.chain.read(block))
   }
 
-  /** Picks the first pending entries that may be in one block. */
+  /** Picks the leaves of the first pending entries and groups that may be in one block. */
   #next(most: number): Entry[] {
     const chosen: Entry[] = []
     const events = new Set<string>()
@@ -185,7 +188,7 @@ export class Follower {
         const names = entry.claims.map(({ source, id: event }) => `${source} ${event}`)
         if (names.some((event) => events.has(event))) continue
         for (const event of names) events.add(event)
-        chosen.push(entry)
+        chosen.push(...leavesOf(entry))
         if (chosen.length >= most) break
       }
     }

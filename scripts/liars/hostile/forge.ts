@@ -1,8 +1,9 @@
 /** Makes what only a member can sign: votes, acknowledgements, checkpoints, entries and blocks, true or false. */
-import { randomUUID } from 'node:crypto'
+import { randomBytes, randomUUID } from 'node:crypto'
 import type { Message } from '../../../consensus/messages.ts'
 import type { BlockRef, Certified, Block as RaftBlock, Statement } from '../../../consensus/types.ts'
 import { utf8 } from '../../../src/bytes.ts'
+import { keyId } from '../../../src/crypto/keys.ts'
 import type { Signer } from '../../../src/crypto/suite.ts'
 import type { JsonObject } from '../../../src/json.ts'
 import { type Entry, signEntry } from '../../../src/ledger/entry.ts'
@@ -11,8 +12,12 @@ import { PAYLOAD_TYPES } from '../../../src/ledger/payload-types.ts'
 import { type Checkpoint, printCheckpoint } from '../../../src/notes/checkpoint.ts'
 import { signCosignature } from '../../../src/notes/cosignature.ts'
 import { printNote } from '../../../src/notes/note.ts'
+import type { GroupForge } from '../../../test/support/false-groups.ts'
 import type { Chain } from './chain.ts'
 import { statementBytes } from './follower.ts'
+
+/** The type of the events in false groups. The ledger must have none in the end. */
+export const FALSE_EVENT_TYPE = 'example.liars.false-event'
 
 export interface MemberKeys {
   readonly nodeKey: Signer
@@ -66,7 +71,25 @@ export class Forge {
 
   /** Makes an entry with one event. `changes` override fields of the event. */
   entry(changes: JsonObject): Promise<Entry> {
-    const event = {
+    return signEntry(PAYLOAD_TYPES.event, utf8(JSON.stringify(this.#event(changes))), this.#keys.gateway)
+  }
+
+  /** What it makes false groups with. */
+  get groups(): GroupForge {
+    const { gateway, nodeKey } = this.#keys
+    const submitters = [...this.#chain.genesis.membership.submitterByKeyId.keys()]
+    return {
+      ledger: this.#ledger,
+      signer: gateway,
+      unpermitted: nodeKey,
+      victim: submitters.find((id) => id !== keyId(gateway.publicKey))!,
+      event: () => this.#event({ type: FALSE_EVENT_TYPE }),
+      randomBytes,
+    }
+  }
+
+  #event(changes: JsonObject): JsonObject {
+    return {
       specversion: '1.0',
       id: randomUUID(),
       source: `/${this.#name}`,
@@ -77,7 +100,6 @@ export class Forge {
       ledger: this.#ledger,
       ...changes,
     }
-    return signEntry(PAYLOAD_TYPES.event, utf8(JSON.stringify(event)), this.#keys.gateway)
   }
 
   /** Makes and seals a block in `term` on top of the newest applied one. */

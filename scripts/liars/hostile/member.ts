@@ -10,8 +10,9 @@ import { FRAME, type FrameKind } from '../../../node/net/network.ts'
 import { createLogger, type Logger } from '../../../node/platform/logger.ts'
 import type { Signer } from '../../../src/crypto/suite.ts'
 import { errorMessage } from '../../../src/errors.ts'
-import { decodeEntry, type Entry } from '../../../src/ledger/entry.ts'
+import type { Entry } from '../../../src/ledger/entry.ts'
 import type { Genesis } from '../../../src/ledger/genesis.ts'
+import { decodeEntryOrGroup, splitAtSignatures } from '../../../src/ledger/group.ts'
 import { decodeEntryBundle } from '../../../src/merkle/tiles.ts'
 import { ActFailed } from './act-failed.ts'
 import { catchUp } from './catch-up.ts'
@@ -189,7 +190,9 @@ export class Member {
     try {
       if (kind === FRAME.raft) this.follower.hear(from, decodeMessage(bytes))
       else if (kind === FRAME.forward || kind === FRAME.late) {
-        const entries = decodeEntryBundle(bytes, 65_536).map((leaf) => decodeEntry(leaf))
+        const entries = splitAtSignatures(decodeEntryBundle(bytes, 65_536)).map((leaves) =>
+          decodeEntryOrGroup(leaves),
+        )
         this.seen.push(...entries)
         this.seen.splice(0, Math.max(0, this.seen.length - SEEN_MAX))
         this.follower.forwarded(from, entries)
