@@ -77,6 +77,12 @@ export const CORRECTIONS: readonly Correction[] = [
     replay:
       /^method entry\.query params\.(?:from|to): its pattern |^a malformed entry: body\.error\.data\.|^verify it with the first policy: lines\[\]\.changes: is empty/,
   },
+  {
+    releases: ['99b9ae3e'],
+    reason:
+      'A new ledger gives each event a leaf of its own. An event that shares no entry never had a place in one.',
+    replay: /^submit a mixed batch: body\.result\.events\[\]\.event: is gone$/,
+  },
 ]
 
 function correctionsOf(release: string): Correction[] {

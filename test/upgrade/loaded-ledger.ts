@@ -79,6 +79,20 @@ export class LoadedLedger {
     return answer.id
   }
 
+  /** Logs three events in one call, and keeps their proofs. Returns the id of the leaf that has each. */
+  async submitTogether(name: string, prefix: string): Promise<string[]> {
+    const ids = [1, 2, 3].map((number) => `${prefix} ${number}`)
+    const params = { events: ids.map((id) => event({ source: SOURCE, id })), wait: 'final', timeoutMs: 8_000 }
+    const client = this.#client(name)
+    const { events } = await client.call<{ readonly events: readonly Submission[] }>('event.submit', params)
+    for (const answer of events) {
+      assert.equal(answer.status, 'final', JSON.stringify(answer))
+      this.#proofs.push(await client.call<BundleFiles>('entry.prove', { id: answer.id }))
+    }
+    this.#logged.push(...ids.filter((id) => !this.#logged.includes(id)))
+    return events.map(({ id }) => id)
+  }
+
   /** Sends each event until it is final, to one node after another. */
   async #logEvents(number: number): Promise<void> {
     let turn = number
@@ -109,8 +123,12 @@ export class LoadedLedger {
   }
 
   /** Replaces the nodes one by one. `version` is what they then say of themselves; undefined for nothing. */
-  async replaceAll(release: string | undefined, version: string | undefined): Promise<void> {
-    for (const name of this.names) await this.replace(name, release)
+  async replaceAll(
+    release: string | undefined,
+    version: string | undefined,
+    names = this.names,
+  ): Promise<void> {
+    for (const name of names) await this.replace(name, release)
     await until(
       async () => (await this.cluster()).nodes.every((node) => node.release?.version === version),
       SEEN_MS,
@@ -128,8 +146,7 @@ export class LoadedLedger {
    * themselves.
    */
   async check(...ended: readonly string[]): Promise<void> {
-    this.#isLoaded = false
-    await this.#load
+    await this.endLoad()
     const { code, json, stderr } = await qat([
       'query',
       '--all',
@@ -141,7 +158,7 @@ export class LoadedLedger {
       this.rpc,
     ])
     assert.equal(code, 0, stderr)
-    // The gateway joins events that arrive at the same time in one entry.
+    // Before protocol version 3, the gateway joins events that arrive at the same time in one entry.
     const ids = json().flatMap(({ entry }) => {
       const { payload } = entry as { readonly payload: string }
       const events = [JSON.parse(Buffer.from(payload, 'base64').toString())].flat()
@@ -156,9 +173,13 @@ export class LoadedLedger {
     assert.deepEqual(this.#exits, ended)
   }
 
-  async stop(): Promise<void> {
+  async endLoad(): Promise<void> {
     this.#isLoaded = false
     await this.#load
+  }
+
+  async stop(): Promise<void> {
+    await this.endLoad()
     await this.#devnet.stop()
   }
 }

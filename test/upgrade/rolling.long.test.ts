@@ -8,9 +8,10 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { createClient } from '../../node/client/transport.ts'
 import { VERSION } from '../../node/platform/version.ts'
-import { RULES } from '../../src/ledger/rules.ts'
+import { EPOCH_RULES, GROUP_RULES, RULES } from '../../src/ledger/rules.ts'
 import { qat, run, scratch } from '../cli/run-qat.ts'
 import { readReleases } from '../compatibility/releases.ts'
+import { until } from '../support/cluster.ts'
 import { freeDevnetPort } from '../support/free-ports.ts'
 import { type Edit, earlierRelease, editedRelease } from '../support/releases.ts'
 import { LoadedLedger } from './loaded-ledger.ts'
@@ -52,12 +53,32 @@ function testUpgrade(commit: string, version: string, rules: number): void {
     await ledger!.keepProof('charlie')
   })
 
-  it('has epochs from the first entry on, once all nodes are upgraded and use the newest rules', async () => {
-    await ledger!.replaceAll(undefined, VERSION)
+  const trusting = () => ['--policy', path('net', 'policy')]
+  const raise = () =>
+    qat([
+      'ledger',
+      'member',
+      'rules',
+      '--admin-key',
+      path('net', 'admin.key'),
+      ...trusting(),
+      '--yes',
+      '--rpc',
+      ledger!.rpc,
+    ])
+
+  it('refuses the next protocol version while one node is old', async () => {
+    for (const name of ['alpha', 'bravo', 'charlie']) await ledger!.replace(name, undefined)
+    const { code, stderr } = await raise()
+    assert.notEqual(code, 0)
+    assert.match(stderr, /would stop nodes .*delta\. Upgrade and start them first/)
+    await ledger!.replaceAll(undefined, VERSION, ['delta'])
     assert.equal((await ledger!.cluster()).rules, rules)
-    if (rules < RULES) {
-      const signing = ['--admin-key', path('net', 'admin.key'), '--policy', path('net', 'policy'), '--yes']
-      const { code, stderr } = await qat(['member', 'rules', ...signing, '--rpc', ledger!.rpc])
+  })
+
+  it('has epochs from the first entry on, under protocol version 2', async () => {
+    if (rules < EPOCH_RULES) {
+      const { code, stderr } = await raise()
       assert.equal(code, 0, stderr)
     }
     await ledger!.goesOn()
@@ -71,6 +92,43 @@ function testUpgrade(commit: string, version: string, rules: number): void {
     assert.equal((await qat(['prove', id, '--out', path('proof'), '--rpc', ledger!.rpc])).code, 0)
     const verified = await run([earlier!, 'verify', path('proof'), '--policy', path('net', 'policy')])
     assert.equal(verified.code, 0, verified.stdout + verified.stderr)
+  })
+
+  it('records batches until the admins activate version 3, and then groups at every node', async () => {
+    const batched = await ledger!.submitTogether('alpha', 'batched')
+    assert.ok(new Set(batched).size < batched.length, 'no events share an entry')
+    const { code, stderr } = await raise()
+    assert.equal(code, 0, stderr)
+    assert.match(stderr, /Warning: .*releases before 0\.2\.0 cannot get, query/)
+    for (const name of ledger!.names) {
+      await until(async () => (await ledger!.cluster(name)).rules === GROUP_RULES, 60_000)
+      const grouped = await ledger!.submitTogether(name, `grouped by ${name}`)
+      assert.equal(new Set(grouped).size, grouped.length)
+      const { entry } = await createClient(ledger!.rpc).call('entry.get', {
+        id: grouped.at(-1),
+        linearizable: true,
+      })
+      assert.ok(entry.signatures[0].group, `${name} signs no group`)
+    }
+    assert.deepEqual(await ledger!.submitTogether('bravo', 'batched'), batched, 'a retry is recorded again')
+    await ledger!.replace('delta', undefined)
+  })
+
+  it('still takes events from the earlier client, whose verifier accepts an entry and no event leaf', async () => {
+    const asked = ['--rpc', ledger!.rpc]
+    const token = (await readFile(path('net', 'token'), 'utf8')).trim()
+    const what = '--source //old/ci --type built --subject app --data {} --wait final --require --timeout 60'
+    const logged = await run([earlier!, 'log', ...what.split(' '), '--token', token, ...asked])
+    assert.equal(logged.code, 0, logged.stderr)
+
+    // Under load, a node may put any event into a group.
+    await ledger!.endLoad()
+    const verify = async (id: string) => {
+      assert.equal((await qat(['prove', id, '--out', path(id), ...asked])).code, 0)
+      return (await run([earlier!, 'verify', path(id), ...trusting()])).code
+    }
+    assert.equal(await verify(await ledger!.submit('alpha', 'alone')), 0)
+    assert.notEqual(await verify((await ledger!.submitTogether('alpha', 'together')).at(-1)!), 0)
   })
 
   it('loses nothing and doubles nothing, and every proof is valid', () => ledger!.check())

@@ -11,6 +11,7 @@ import {
   type Membership,
   type Quorums,
 } from '../../../src/ledger/membership.ts'
+import { GROUP_RULES } from '../../../src/ledger/rules.ts'
 import { counted } from '../../platform/text.ts'
 import type { MembersToSign } from './members-to-sign.ts'
 import { retiredKeyWarnings } from './retired-keys.ts'
@@ -126,6 +127,13 @@ export function warningsOf({ change, present, after }: Plan): string[] {
   const signatures = adminQuorum !== before.adminQuorum || admins.length !== before.admins.length
   if (signatures && adminQuorum === admins.length && admins.length > 1) {
     warnings.push('Every admin must sign: if one of their keys is lost, no further change is possible.')
+  }
+  if (change.rules === GROUP_RULES) {
+    warnings.push(
+      'Nodes will record events in signed groups, which releases before 0.2.0 cannot get, query, prove, verify, audit or ' +
+        'mirror. Upgrade readers, gates, mirrors, observers and auditors first. Older clients can still submit, and existing ' +
+        'proofs stay valid. This change cannot be undone.',
+    )
   }
   return warnings
 }
