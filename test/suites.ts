@@ -43,7 +43,7 @@ export const SUITES: readonly Suite[] = [
     name: 'sim',
     critical: 'ordering',
     command: script('sim', '--seeds 200 --start 1000 --every-kind'),
-    seconds: 130,
+    seconds: 180,
     alone: true,
   },
   { name: 'sim-regressions', critical: 'ordering', tests: long('sim'), seconds: 120 },

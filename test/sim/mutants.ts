@@ -245,8 +245,8 @@ export const MUTANTS: readonly Mutant[] = [
   {
     why: 'does not look for events already recorded when it admits an entry',
     file: 'node/ledger/intake/admission.ts',
-    find: 'if (pooled || recorded.event === undefined) return pooled',
-    replace: 'if (recorded.event !== null) return pooled',
+    find: 'if (recorded.event === undefined) return this.#judgeByPool(entry)',
+    replace: 'if (recorded.event !== null) return this.#judgeByPool(entry)',
   },
   {
     why: 'calls an entry final as soon as it is ordered',
@@ -296,8 +296,8 @@ export const MUTANTS: readonly Mutant[] = [
   {
     why: 'judges the entries of a block by the change that stands in it',
     file: 'src/ledger/chain.ts',
-    find: 'entrySignatures.push(entry.hole ? [] : checkEntry(state, entry))',
-    replace: `entrySignatures.push(checkEntry(state, entry))
+    find: 'entrySignatures.push(entry.hole ? [] : checkLeaf(state, entry))',
+    replace: `entrySignatures.push(checkLeaf(state, entry))
     if (entry.change) state = { ...state, membership: applyChange(state.membership, entry.change) }`,
     flags: ['--admins', '1'],
   },
