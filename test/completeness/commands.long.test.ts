@@ -120,11 +120,15 @@ describe('proofs of completeness from a node', function () {
     assert.deepEqual([code, /not a proof of completeness/.test(stderr)], [1, true])
   })
 
-  it('warns of the other events in a batch, and exits with 8 if the entries are left out', async () => {
-    assert.match((await prove('api', ['--subject', 'api'])).stderr, /also discloses 1 other event/)
+  it('shows only the matching events of a group, and exits with 8 if the entries are left out', async () => {
+    const { complete } = JSON.parse((await prove('api', ['--subject', 'api', '--json'])).stdout)
+    assert.deepEqual([complete.events, complete.otherEvents], [2, 0])
     assert.doesNotMatch((await prove('list', ['--subject', 'api', '--list-only'])).stderr, /discloses/)
     const { code, stdout } = await verify('list', '--subject', 'api')
-    assert.deepEqual([code, /^Answer +1 entry, of which the proof does not show 1$/m.test(stdout)], [8, true])
+    assert.deepEqual(
+      [code, /^Answer +2 entries, of which the proof does not show 2$/m.test(stdout)],
+      [8, true],
+    )
   })
 
   it('stays complete when it is renewed and tied to a saved checkpoint', async () => {

@@ -54,6 +54,15 @@ describe('questions for versions and kinds', function () {
     assert.match(await run('prove', '--complete', '--subject', 'web', '--out', path('old')), /"web@\*"/)
   })
 
+  it('warns of the other events in a batch of version 2', async () => {
+    const events = ['db', 'cache'].map((subject) => event({ type: 'restart', subject }))
+    await cluster.call('alpha', 'event.submit', { events, wait: 'final' })
+    assert.match(
+      await run('prove', '--complete', '--subject', 'db', '--out', path('db')),
+      /also discloses 1 other event/,
+    )
+  })
+
   it('names the first provable time after the change, and proves from then on', async () => {
     await run(
       'ledger',
