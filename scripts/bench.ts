@@ -208,7 +208,8 @@ async function proofs(bench: Bench, { plan, calls }: Options): Promise<Findings>
     proveP99Ms: round(idle.proveMs.p99, 2),
     verifyBundleMs: round(idle.verifyMs.p50, 2),
     bundleBytes: idle.bundleBytes.p50,
-    groupedBundleBytes: idle.groupedBundleBytes.p50,
+    entryProofBytes: idle.entryProofBytes.p50,
+    groupedProofBytes: idle.groupedProofBytes.p50,
     treeSize: idle.treeSize,
   }
   line.done(`a proof takes ${figures.proveP50Ms} ms, its verification ${figures.verifyBundleMs} ms`)

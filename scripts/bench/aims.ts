@@ -25,7 +25,7 @@ const AIMS: readonly Aim[] = [
   ['events by token, many sources and types ÷ signed entries', '≥ 1.2', 'gatewayVariedPerS', 'entriesPerS', 'gatewayVariedToEntries'],
   ['stored bytes for such an event, one node', '≤ 1,200', 'gatewayVariedStoredBytesPerEvent'],
   ['stored bytes for a grouped event, one node', '≤ 1,200', 'groupedStoredBytesPerEvent'],
-  ['proof of a grouped event ÷ of a signed entry, bytes', '≤ 1.1', 'groupedBundleBytes', 'bundleBytes', 'groupedBundleToEntry'],
+  ['proof of a grouped event ÷ of a signed entry, bytes', '≤ 1.1', 'groupedProofBytes', 'entryProofBytes', 'groupedProofToEntry'],
   ['WebAssembly ÷ node:crypto, known key', '≥ 3.5', 'wasmKnownKeyPerS', 'opensslCorePerS', 'wasmKnownKeyToOpenssl'],
   ['WebAssembly ÷ node:crypto, new key', '≥ 1.2', 'wasmNewKeyPerS', 'opensslCorePerS', 'wasmNewKeyToOpenssl'],
   ['CPU of a message on a link, µs', '≤ 45', 'linkMessageCpuUs'],

@@ -21,8 +21,9 @@ export interface ProofResult {
   readonly bundles: readonly BundleTexts[]
   /** Size of entry and proof for an entry of the workload SINGLE, without the policy, which is the same for all. */
   readonly bundleBytes: Spread
-  /** The same for an event of the workload GROUPED. */
-  readonly groupedBundleBytes: Spread
+  /** The same with the records, which hold the signature of a group, for the workloads SINGLE and GROUPED. */
+  readonly entryProofBytes: Spread
+  readonly groupedProofBytes: Spread
   readonly treeSize: number
 }
 
@@ -35,6 +36,7 @@ export async function measureProofs(rpc: string, count = P99_CALLS_MIN): Promise
   const verifyMs: number[] = []
   const bundles: BundleTexts[] = []
   const bytes: number[] = []
+  const entryBytes: number[] = []
   const groupedBytes: number[] = []
   for (let i = -WARM_UP; proveMs.length < count && i < 2 * count; i++) {
     const found = await entryNear(client, ((i + WARM_UP) * STRIDE) % size)
@@ -56,8 +58,11 @@ export async function measureProofs(rpc: string, count = P99_CALLS_MIN): Promise
     if (!isStandardEvent(found)) continue
     const { group } = found.entry.signatures[0]!
     const length = bundle.entry.length + bundle.proof.length
-    if (!group) bytes.push(length)
-    else if (group.size === GROUPED.events) groupedBytes.push(length)
+    const withRecords = length + (bundle.records?.length ?? 0)
+    if (!group) {
+      bytes.push(length)
+      entryBytes.push(withRecords)
+    } else if (group.size === GROUPED.events) groupedBytes.push(withRecords)
   }
   connection.close()
   return {
@@ -65,7 +70,8 @@ export async function measureProofs(rpc: string, count = P99_CALLS_MIN): Promise
     verifyMs: spread(verifyMs),
     bundles,
     bundleBytes: spread(bytes),
-    groupedBundleBytes: spread(groupedBytes),
+    entryProofBytes: spread(entryBytes),
+    groupedProofBytes: spread(groupedBytes),
     treeSize: size,
   }
 }

@@ -6,11 +6,11 @@ import { utf8 } from '../../src/bytes.ts'
 import type { Signer } from '../../src/crypto/suite.ts'
 import { FormatError } from '../../src/errors.ts'
 import type { JsonObject } from '../../src/json.ts'
-import { Batch, FILLED_IN_BYTES, GROUP_CAPACITY } from '../../src/ledger/batches.ts'
+import { inGroups } from '../../src/ledger/batches.ts'
 import { type Entry, signEntry } from '../../src/ledger/entry.ts'
 import { leavesOf, signGroup } from '../../src/ledger/group.ts'
 import { PAYLOAD_TYPES } from '../../src/ledger/payload-types.ts'
-import { ENTRY_BYTES_MAX } from '../../src/limits.ts'
+import { ENTRY_BYTES_MAX, GROUP_EVENTS_MAX } from '../../src/limits.ts'
 import { preparePost } from './lean-http.ts'
 
 export const NODES = 4
@@ -33,9 +33,7 @@ export const GROUPED: Workload = { events: clientGroupSize(), dataBytes: 256, gr
 
 /** How many of the standard events the client library puts into a group. */
 function clientGroupSize(): number {
-  const group = new Batch<number>(GROUP_CAPACITY)
-  const bytes = JSON.stringify(benchEvent(randomUUID())).length + FILLED_IN_BYTES
-  for (let i = 0; ; i++) if (!group.add(i, i, bytes)) return i
+  return inGroups(Array.from({ length: GROUP_EVENTS_MAX }, () => benchEvent(randomUUID())))[0]!.length
 }
 
 export function nameOf({ events, dataBytes, grouped }: Workload): string {
