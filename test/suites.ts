@@ -37,7 +37,7 @@ export const SUITES: readonly Suite[] = [
   { name: 'commands', when: 'always', tests: long('commands'), seconds: 140 },
   { name: 'crypto', when: 'always', tests: long('crypto'), seconds: 75 },
   { name: 'chaos-short', when: 'always', tests: long('chaos'), seconds: 55 },
-  { name: 'liars-short', when: 'always', tests: long('liars'), seconds: 45 },
+  { name: 'liars-short', when: 'always', tests: long('liars'), seconds: 70 },
 
   {
     name: 'sim',

@@ -6,7 +6,7 @@ import { run, scratch } from '../cli/run-qat.ts'
 import { freeDevnetPort } from '../support/free-ports.ts'
 
 const LIARS = fileURLToPath(new URL('../../scripts/liars.ts', import.meta.url))
-const TOLD = ['two-votes', 'false-commit', 'garbage', 'refusing-leader', 'mixed-group-leader']
+const TOLD = ['two-votes', 'false-commit', 'garbage', 'refusing-leader']
 
 describe('a short run with a liar', function () {
   this.timeout(300_000)
@@ -42,6 +42,15 @@ describe('a short run with a liar', function () {
     assert.deepEqual({ ...line, ...still }, line)
     if ('two-votes' in (byAct as unknown as object)) assert.deepEqual(line?.named, ['delta'])
     assert.ok(existsSync(path('liars/nodes/delta/hostile-log')) && existsSync(path('liars/liars.log')))
+  })
+
+  it('records no false group', async () => {
+    const where = ['--port', String(await freeDevnetPort(4)), '--dir', path('groups')]
+    const acts = ['--act', 'false-groups', '--act', 'mixed-group-leader']
+    const options = ['--seconds', '8', '--rate', '20', '--seed', '0', '--json']
+    const { code, stdout, stderr, json } = await run([LIARS, ...options, ...where, ...acts])
+    assert.equal(code, 0, stderr)
+    assert.ok(Number(json()[0]?.acts) >= 1, stdout)
   })
 
   it('refuses a command line that it does not understand', async () => {

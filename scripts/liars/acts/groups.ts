@@ -35,7 +35,7 @@ export const misnamedGroupLeader = leaderWith('misnamed-group-leader', 'a group 
 function leaderWith(name: string, flaw: keyof typeof FALSE_GROUPS): Act {
   return {
     name,
-    description: `Elected, it proposes a block with ${flaw}.`,
+    description: `Elected, it proposes a block that has ${flaw}.`,
     async run(member) {
       const leaves = (await FALSE_GROUPS[flaw](member.forge.groups)).map((leaf) => decodeEntry(leaf))
       await reign(member, REIGN_MS, { adds: () => leaves.splice(0) })
