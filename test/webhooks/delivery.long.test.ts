@@ -134,11 +134,14 @@ describe('webhooks of real nodes', function () {
     for (const { events } of again) assert.ok(events[0]!.duplicate)
     const policy = cluster.policy
     const entries = new Set([...found.values()].map(({ entry }) => entry))
-    assert.ok(entries.size < found.size, 'no events share an entry')
+    assert.equal(entries.size, found.size)
+    let grouped = 0
     for (const id of entries) {
       const texts = await cluster.call<BundleTexts>('charlie', 'entry.prove', { id })
       assert.ok((await verifyBundle(opensslSuite, bundleFromTexts({ ...texts, policy }))).ok)
+      if (JSON.parse(texts.entry).signatures[0].group) grouped++
     }
+    assert.ok(grouped > 0, 'no events share a signature')
   })
 
   it('take the samples of every connector, and name the proof in the entry', async () => {
