@@ -92,7 +92,9 @@ describe('reading a leaf', () => {
       const leaf = await leafOf(type, payload, blankSigner(submitterSigner))
       assert.throws(() => readLeaf(leaf), refused(code), type)
       // Certified all the same: an honest quorum would not have, and this is how one notices.
-      assert.equal(codeOf(await verifyBundle(opensslSuite, await bundleIn([leaf], 0))), code)
+      // Only an unknown type may be that of a later protocol version.
+      const certified = code === 'unknown-payload-type' ? 'unknown-rules' : code
+      assert.equal(codeOf(await verifyBundle(opensslSuite, await bundleIn([leaf], 0))), certified)
     }
   })
 
