@@ -20,17 +20,17 @@ const NEWLINE = 0x0a
 /**
  * Signs CloudEvents as a group. Throws FormatError.
  * @param events the JSON of each event
- * @param randomBytes must be unpredictable: only its salt keeps others from guessing an event by its hash
+ * @param random must be unpredictable: only its salt keeps others from guessing an event by its hash
  */
 export async function signGroup(
   events: readonly Uint8Array[],
   ledger: string,
   signer: Signer,
-  randomBytes: (length: number) => Uint8Array,
+  random: (length: number) => Uint8Array,
 ): Promise<Entry> {
   const size = groupSize(events.length)
   const keyid = keyId(signer.publicKey)
-  const salts = randomBytes(size * GROUP_SALT_BYTES)
+  const salts = random(size * GROUP_SALT_BYTES)
   const leaves = events.map((payload, position) => {
     const salt = toBase64(salts.subarray(position * GROUP_SALT_BYTES, (position + 1) * GROUP_SALT_BYTES))
     const signatures = [{ group: { position, salt, size }, keyid, sig: NO_SIGNATURE }]

@@ -77,7 +77,7 @@ describe('four nodes', function () {
     }
   })
 
-  it('share entries between events that arrive together, and record each once, through any node', async () => {
+  it('share signatures between events that arrive together, and record each once, through any node', async () => {
     const names = cluster.names.slice(0, 2)
     const events = Array.from({ length: 40 }, () => event())
     const twice = events.slice(0, 10)
@@ -107,21 +107,18 @@ describe('four nodes', function () {
       }),
     )
     await assert.rejects(send(names[1]!, changed), refusal('event-conflict'))
-    assert.ok(new Set(answers.map(({ id }) => id)).size < events.length, 'they share no entries')
     await cluster.settled()
     const times = new Map<string, number>()
+    let grouped = 0
     for (const id of new Set(answers.map(({ id }) => id))) {
       const { entry } = await cluster.call<EntryView>(names[0]!, 'entry.get', { id })
-      const payload = JSON.parse(fromUtf8(fromBase64(String(entry.payload)))) as { id: string }[]
-      const inside = [payload].flat()
-      for (const each of inside) times.set(each.id, (times.get(each.id) ?? 0) + 1)
-      for (const [i, answer] of answers.entries()) {
-        if (answer.id !== id) continue
-        const place = answer.event ?? { position: 1, of: 1 }
-        assert.equal(place.of, inside.length)
-        assert.equal(inside[place.position - 1]!.id, sent[i]!.each.id)
-      }
+      const inside = JSON.parse(fromUtf8(fromBase64(String(entry.payload)))) as { id: string }
+      times.set(inside.id, (times.get(inside.id) ?? 0) + 1)
+      if (entry.signatures[0].group) grouped++
+      for (const [i, answer] of answers.entries())
+        if (answer.id === id) assert.equal(inside.id, sent[i]!.each.id)
     }
+    assert.ok(grouped > 0, 'they share no signatures')
     assert.deepEqual(
       events.map(({ id }) => times.get(String(id))),
       events.map(() => 1),

@@ -180,6 +180,6 @@ describe('the events of a signed group', function () {
     await ok('', 'verify', path('held'), ...policy())
     await ok(cluster.token, 'audit', ...policy())
     await cluster.stop('alpha')
-    await ok('', 'node', 'fsck', '--dir', cluster.folder('alpha'))
+    await ok('', 'node', 'fsck', cluster.folder('alpha'))
   })
 })

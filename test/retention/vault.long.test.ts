@@ -243,9 +243,10 @@ describe('sealed fields', function () {
     const entries = ok(await on('alpha', 'log', ...args, '--batch', path('batch.json'), '--json')).json()
     assert.deepEqual(
       entries.map(({ events }) => (events as JsonObject[]).map(({ id }) => id)),
-      [['r1', 'r2'], ['r3'], ['r4']],
+      [['r1'], ['r2'], ['r3'], ['r4']],
     )
-    const opened = ok(await open(String(entries[0]!.id), 'old')).json()
+    const opened = []
+    for (const { id } of entries.slice(0, 2)) opened.push(...ok(await open(String(id), 'old')).json())
     assert.deepEqual(
       opened.map(({ value }) => value),
       ['rule-1@example.org', 'rule-2@example.org', '+49 30 987654'],

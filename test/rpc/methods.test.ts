@@ -121,7 +121,8 @@ describe('the methods', () => {
       assert.ok(ajv.validate(schema, result), ajv.errorsText())
       // Clients that expect one answer must not believe that the ledger has everything.
       assert.deepEqual((await submit({ event: events })).error, refusal)
-      assert.deepEqual((await submit({ event: [EVENT, EVENT] })).result, found)
+      const each = { ...found, event: { position: 1, of: 2 } }
+      assert.deepEqual((await submit({ event: [EVENT, EVENT] })).result, { ...found, events: [each, each] })
       assert.equal((await submit({ event: EVENT, events })).error?.data.code, 'invalid-params')
     } finally {
       await other.close()
