@@ -121,3 +121,26 @@ describe('an entry that cannot be recorded, because another one has some of its 
     assert.deepEqual(removed, [saved.hash])
   })
 })
+
+describe('an acknowledged entry that cannot be admitted at a start', () => {
+  it('is tried again until it is in the pool, and then no more', async () => {
+    const entry = await entryOf({ id: 'kept' })
+    const pool = new Pool()
+    const pending = new PendingEntries({
+      pool,
+      store: { pending: { all: async () => [entry.bytes] } },
+      logger: createLogger('test', 'silent'),
+    })
+    let attempts = 0
+    const admit = async (each) => {
+      if (++attempts < 3) throw new Error('The disk cannot be read.')
+      pool.add(each)
+      return { outcome: 'admitted' }
+    }
+    await pending.reload({ admit })
+    assert.equal(pool.size, 0)
+    for (let i = 0; i < 4; i++) await pending.readmit({ admit })
+    assert.ok(pool.isKept(entry.id))
+    assert.equal(attempts, 3)
+  })
+})

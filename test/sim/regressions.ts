@@ -139,6 +139,12 @@ const FOUND: readonly Regression[] = [
     found:
       'A leader whose clock was ahead sealed a time with a fraction of a millisecond, and its process ended.',
   },
+  {
+    seed: 53,
+    options: { admins: 1 },
+    found:
+      'A read failed while a node started, so an entry that it had acknowledged never returned to the pool.',
+  },
 ]
 
 /** A seed has wrong clocks, late blocks or groups only if it found its fault with them. */

@@ -29,6 +29,8 @@ export class PendingEntries {
   readonly #ports: PendingEntriesPorts
   /** Writes that are under way, by entry id. */
   readonly #keeping = new Map<string, Promise<void>>()
+  /** Entries on disk that are not back in the pool yet. */
+  #unadmitted: Entry[] = []
 
   constructor(ports: PendingEntriesPorts) {
     this.#ports = ports
@@ -119,9 +121,14 @@ export class PendingEntries {
 
   /** Puts entries back into the pool that were acknowledged as pending before a restart. */
   async reload(admission: Pick<Admission, 'admit'>): Promise<void> {
+    this.#unadmitted = (await this.#ports.store.pending.all()).map((bytes) => decodePending(bytes))
+    await this.readmit(admission, true)
+  }
+
+  /** Tries again those that a failed read or a full pool has kept out. Never rejects. */
+  async readmit(admission: Pick<Admission, 'admit'>, isFirstAttempt = false): Promise<void> {
     const { store, pool, logger } = this.#ports
-    for (const bytes of await store.pending.all()) {
-      const entry = decodePending(bytes)
+    for (const entry of this.#unadmitted.splice(0)) {
       const warn = (code: string) =>
         logger.warn({ id: entry.id, code }, 'an entry acknowledged as pending is not admitted again')
       try {
@@ -133,8 +140,8 @@ export class PendingEntries {
           this.#report(entry, verdict)
         } else if (!pool.markKept(entry.id)) await store.pending.remove([entry.hash])
       } catch (error) {
-        // It stays on disk for the next start.
-        warn(errorCode(error))
+        this.#unadmitted.push(entry)
+        if (isFirstAttempt) warn(errorCode(error))
       }
     }
   }

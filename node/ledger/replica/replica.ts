@@ -99,17 +99,17 @@ export class Replica {
     if (!following) return [[SECOND_MS, () => void this.#pullFromOutside()]]
     following.start()
     forwarding.setLeader('source')
-    return [[SECOND_MS, () => forwarding.resend()]]
+    return [[SECOND_MS, () => this.#retryPending()]]
   }
 
   #memberTimers(): Timer[] {
-    const { driver, stalls, forwarding, patience, clockHandover, proposer } = this.#parts
+    const { driver, stalls, patience, clockHandover, proposer } = this.#parts
     const timers: Timer[] = [
       [TICK_MS, () => driver.tick()],
       [ANNOUNCE_MS, () => this.#announce()],
       [ANNOUNCE_MS, () => stalls.check()],
       [ANNOUNCE_MS, () => this.#pullWithoutLeader()],
-      [SECOND_MS, () => forwarding.resend()],
+      [SECOND_MS, () => this.#retryPending()],
       [SECOND_MS, () => patience.check()],
       [SECOND_MS, () => clockHandover.check()],
       [SECOND_MS, () => this.#repeatCosignatures()],
@@ -120,6 +120,12 @@ export class Replica {
     else timers.push([SECOND_MS, () => void this.#parts.puller.pullFinal()])
     if (this.#resumption) timers.push([SECOND_MS, () => void this.#resume()])
     return timers
+  }
+
+  #retryPending(): void {
+    const { pending, admission, forwarding } = this.#parts
+    void pending.readmit(admission)
+    forwarding.resend()
   }
 
   /** The members that this node knows may be so old that it can verify no leader. Then it pulls the changes since. */
