@@ -31,7 +31,7 @@ import type { KvWrite } from '../records/kv.ts'
 import * as meta from '../records/meta.ts'
 import { appliedHeight, highest, ifReadable, keysIn, sift, siftValue } from '../records/sift.ts'
 import { checkPruning, installNew, type OnProgress } from '../transfer/backup.ts'
-import { ChainWalk, SIGNATURES_IN_FLIGHT } from '../verify/chain-walk.ts'
+import { ChainWalk, LEAVES_IN_FLIGHT } from '../verify/chain-walk.ts'
 import { SyncWalk } from '../verify/sync-walk.ts'
 import { Findings } from './finding.ts'
 import { type Anchors, isOwnEvent, pendingEntry, readAnchors } from './fsck-records.ts'
@@ -102,13 +102,13 @@ async function rebuildChain(
   let fetched = 0
   let batch: AppliedBlock[] = []
   let checks: Promise<void>[] = []
-  let signatures = 0
+  let leaves = 0
   const flush = async () => {
     await Promise.all(checks)
     await installNew(store, batch)
     batch = []
     checks = []
-    signatures = 0
+    leaves = 0
     onProgress(walk.state.height, applied)
   }
   const takeFromPeer = async (height: number): Promise<boolean> => {
@@ -130,8 +130,8 @@ async function rebuildChain(
     if (taken) {
       batch.push(taken.applied)
       checks.push(taken.verified)
-      signatures += taken.signatures
-      if (signatures >= SIGNATURES_IN_FLIGHT) await flush()
+      leaves += taken.applied.entries.length + 1
+      if (leaves >= LEAVES_IN_FLIGHT) await flush()
       continue
     }
     await flush()

@@ -15,8 +15,8 @@ import type { AppliedBlock } from '../index/derived.ts'
 import { MemberHistory } from '../records/member-history.ts'
 import type { Place } from './block-inspector.ts'
 
-/** Signatures in flight at a time: enough to keep the thread pool busy while the next block is read. */
-export const SIGNATURES_IN_FLIGHT = 2_048
+/** Leaves in flight at a time: enough to keep the thread pool busy while the next block is read. */
+export const LEAVES_IN_FLIGHT = 2_048
 
 export class ChainWalk {
   readonly genesis: Genesis
@@ -53,7 +53,7 @@ export class ChainWalk {
    * does not know the rules for it, and then keeps its state. `verified` rejects with RefusedError if a signature does not verify. Looks for duplicate leaves within
    * the block only, not in the chain.
    */
-  take(input: Block | Uint8Array): { applied: AppliedBlock; signatures: number; verified: Promise<void> } {
+  take(input: Block | Uint8Array): { applied: AppliedBlock; verified: Promise<void> } {
     const block = input instanceof Uint8Array ? decodeBlock(input, true) : input
     checkRules(this.#state.membership.rules, RULES)
     const checked = checkBlock(this.#state, block, Number.POSITIVE_INFINITY, () => false)
@@ -70,7 +70,7 @@ export class ChainWalk {
       throw new RefusedError('bad-signature', `A signature of block ${height} does not verify.`, { height })
     })
     verified.catch(() => {}) // the caller awaits it, unless another block fails first
-    return { applied: { block, entries }, signatures: signatures.length, verified }
+    return { applied: { block, entries }, verified }
   }
 
   /** Continues after a block that was checked elsewhere, or that cannot be read but whose facts are known. */
