@@ -5,7 +5,7 @@ import type { EventIndex } from './event-index.ts'
 import type { Segment } from './segment.ts'
 import type { Selection } from './selection.ts'
 
-/** The segments of one search: about four million events, unless they have very long texts. */
+/** The segments of one search: about two million leaves, unless they have very long texts. */
 const SEGMENTS_MAX = 512
 /** Cost in bytes read of one pass over one row, by the time that it takes. */
 const ROW_COST = 1.5
