@@ -40,6 +40,20 @@ describe('reads on the calling thread', () => {
     assert.deepEqual([...(await proof()), ...(await proof())], [true, true, false, false])
   })
 
+  it('keep the budget of a waiting proof from all other work', async () => {
+    const { quick, isQuick } = open()
+    const waited = Promise.withResolvers()
+    const proof = quick.reserved(() => waited.promise.then(() => isQuick(1)))
+    for (let i = 0; i < 1_000; i++) await isQuick(0.1)
+    waited.resolve()
+    assert.equal(await proof, true)
+  })
+
+  it('go on for a proof after one read during which the thread lost its core', async () => {
+    const { quick, isQuick } = open()
+    assert.deepEqual(await quick.reserved(async () => [await isQuick(30), await isQuick(0)]), [true, true])
+  })
+
   it('are few in a turn, even if they take no time', async () => {
     const { isQuick } = open()
     const count = (await Promise.all(Array.from({ length: 1_000 }, () => isQuick(0)))).filter(Boolean).length
