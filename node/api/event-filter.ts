@@ -7,6 +7,7 @@ export const EVENT_ATTRIBUTES = [
   'subject',
   'submitter',
   'actor',
+  'namedActor',
   'outcome',
   'phase',
   'kind',

@@ -914,6 +914,8 @@ export interface Methods {
       readonly submitter?: string | Readonly<string[]>
       /** Who did it as the event says, or else who reported it. A pattern with `*`, or a list of exact values */
       readonly actor?: string | Readonly<string[]>
+      /** Who did it as the event says; empty if it names nobody. A pattern with `*`, or a list of exact values */
+      readonly namedActor?: string | Readonly<string[]>
       /** success, failure, cancelled, skipped or unknown. A pattern with `*`, or a list of exact values */
       readonly outcome?: string | Readonly<string[]>
       /** plan, code, build, test, release, deploy, operate or monitor. A pattern with `*`, or a list of exact values */
@@ -939,6 +941,7 @@ export interface Methods {
         | 'subject'
         | 'submitter'
         | 'actor'
+        | 'namedActor'
         | 'outcome'
         | 'phase'
         | 'kind'
@@ -1018,6 +1021,19 @@ export interface Methods {
           readonly partial: boolean
         }
         readonly actor?: {
+          readonly values: {
+            /** Empty for events without the attribute */
+            readonly value: string
+            readonly count: number
+            /** The time of its latest event, in ms since 1970 */
+            readonly lastMs: number
+          }[]
+          /** The number of values that were counted */
+          readonly distinct: number
+          /** There are too many values, and only those of the newest events were counted, each exactly */
+          readonly partial: boolean
+        }
+        readonly namedActor?: {
           readonly values: {
             /** Empty for events without the attribute */
             readonly value: string
@@ -1128,6 +1144,8 @@ export interface Methods {
       readonly submitter?: string | Readonly<string[]>
       /** Who did it as the event says, or else who reported it. A pattern with `*`, or a list of exact values */
       readonly actor?: string | Readonly<string[]>
+      /** Who did it as the event says; empty if it names nobody. A pattern with `*`, or a list of exact values */
+      readonly namedActor?: string | Readonly<string[]>
       /** success, failure, cancelled, skipped or unknown. A pattern with `*`, or a list of exact values */
       readonly outcome?: string | Readonly<string[]>
       /** plan, code, build, test, release, deploy, operate or monitor. A pattern with `*`, or a list of exact values */

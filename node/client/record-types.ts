@@ -3,6 +3,7 @@ import type { Signer } from '../../src/crypto/suite.ts'
 import { type FailureKind, QatError } from '../../src/errors.ts'
 import type { JsonObject } from '../../src/json.ts'
 import type { Stage } from '../api/stages.ts'
+import type { RecordAction } from '../capture/record-actions.ts'
 import type { CallOptions } from './session.ts'
 
 /** The options of `connect` for recording. */
@@ -35,6 +36,30 @@ export interface NewEvent {
   readonly time?: string | Date | undefined
   // biome-ignore lint/suspicious/noExplicitAny: with unknown, no value of an interface type would fit.
   readonly [attribute: string]: any
+}
+
+/**
+ * The `data` of an event that says who saw or changed something. Reports count it if the event's type ends with its action:
+ * `data.read`, `data.created`, `data.updated`, `data.deleted`, `data.exported`, `data.disclosed`, or your own `chart.updated`.
+ */
+export interface AuditRecord {
+  /** The person or program that did it, such as a login name. */
+  readonly actor: string
+  readonly action: RecordAction
+  /** What was read or changed, such as `medication`. */
+  readonly object: string
+  /** `denied`: the actor lacked the right. `failure`: it went wrong for another reason. */
+  readonly outcome: 'success' | 'failure' | 'denied'
+  /** Why, such as `treatment`. */
+  readonly purpose?: string | undefined
+  /** Who got the data of a disclosure or an export. */
+  readonly recipient?: string | undefined
+  /** The values before an update or a deletion. Pages compare two objects field by field. */
+  readonly before?: unknown
+  /** The values after a creation or an update. */
+  readonly after?: unknown
+  /** Your own fields, such as the id of the person whose data it is. */
+  readonly [field: string]: unknown
 }
 
 export interface FlushOptions extends CallOptions {

@@ -24,6 +24,12 @@ const VERBS: Readonly<Record<EvidenceKind, Verbs>> = {
   resolution: ['resolved'],
   'report to an authority': ['notified an authority of'],
   'read of protected data': ['read', 'failed to read', 'requested'],
+  'creation of protected data': ['created', 'failed to create', 'asked to create'],
+  'change of protected data': ['changed', 'failed to change', 'asked to change'],
+  'deletion of protected data': ['deleted', 'failed to delete', 'asked to delete'],
+  'export of protected data': ['exported', 'failed to export', 'asked to export'],
+  'disclosure of protected data': ['disclosed', 'failed to disclose', 'asked to disclose'],
+  'read of the ledger': ['read the ledger at'],
   'change of access rights': ['changed access rights of', 'failed to change access rights of'],
   'failed login': ['failed to log in to'],
   'use of administrator rights': ['used admin rights on', 'failed to use admin rights on'],
@@ -48,7 +54,7 @@ export function verbOf({ kind, outcome }: Evidence): string | undefined {
 
 /** After other last words, such as "degraded", the actor is not who did it. */
 const DEED =
-  /^(.+) (opened|closed|reopened|created|deleted|added|removed|edited|updated|published|requested|queued|started|finished|completed)$/
+  /^(.+) (opened|closed|reopened|created|deleted|added|removed|edited|updated|read|viewed|exported|disclosed|published|requested|queued|started|finished|completed)$/
 
 const OWN_VERBS: ReadonlyMap<string, string> = new Map([
   ['alert ended', 'resolved the alert'],

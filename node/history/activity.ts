@@ -4,6 +4,7 @@
  */
 
 import type { Json } from '../../src/json.ts'
+import { gatewayName } from '../api/own-event.ts'
 import {
   type Declaration,
   type Evidence,
@@ -12,12 +13,15 @@ import {
   type Outcome,
 } from '../capture/declaration.ts'
 import { kindInWords, scalarAt, withCustom } from '../capture/event-facts.ts'
-import { textAt } from '../capture/members.ts'
+import { at, textAt } from '../capture/members.ts'
+import { actionOf } from '../capture/record-actions.ts'
 import type { Phase } from '../capture/shorthand.ts'
 import type { Signed } from '../client/envelope-events.ts'
 import { entryOf } from '../client/event-blocks.ts'
 import type { AuditEvent } from '../client/reader-types.ts'
 import { verbInType, verbOf } from './actions.ts'
+import { recordEnding } from './declarations/plain.ts'
+import { RECORD_KINDS } from './declarations/record-types.ts'
 import { PLAIN_WORDS } from './declarations/words.ts'
 import { phaseOf } from './phase.ts'
 import { recordedIn } from './read-blocks.ts'
@@ -27,8 +31,9 @@ import type { RecordedEvent } from './recorded-event.ts'
 export interface Activity {
   /** An in-toto statement is its `data`. A type that its signer may not use begins with "not by". */
   readonly event: AuditEvent
-  /** Who did it, as the event says. If it names nobody, or is a gate's decision, its reporter. */
-  readonly actor: string
+  /** Who did it, as the event says. Never its reporter, except that a node is the actor of its own routine. */
+  readonly namedActor: string | undefined
+  readonly isActorEncrypted: boolean
   /** Who told the ledger: the submitter, or the token or webhook for which a node signed. */
   readonly reporter: string
   /** A verb such as "deployed", or else the type in words, such as "link degraded". */
@@ -41,16 +46,19 @@ export interface Activity {
   readonly phase: Phase | undefined
   /** What it is declared to be evidence of. */
   readonly kind: EvidenceKind | undefined
+  /** It is an application's audit record, whose fields `recordIn` reads. */
+  readonly isRecord: boolean
   readonly commit: string | undefined
   /** The W3C trace or the chain of CDEvents. */
   readonly trace: string | undefined
   /** Of a finished scan or a scanner's alert: its open critical findings. It replaces earlier ones of the same series. */
   readonly findings: { readonly series: string; readonly critical: number } | undefined
-  /** Such as "dana deployed web 1.4.2 to production". */
+  /** Such as "dana deployed web 1.4.2 to production". Without an actor, it begins with the action. */
   readonly sentence: string
 }
 
 const ENVIRONMENTS = ['environment', 'deployment.environment', 'subject.content.environment.id', 'namespace']
+const OF_RECORDS: ReadonlySet<EvidenceKind> = new Set(Object.values(RECORD_KINDS).flat())
 const OWN_ALERT = /^dev\.quantum-audit-trail\.alert\./
 const VERSIONED = /^([^@\s]+)@(v?\d[\w.+-]*)$/
 
@@ -58,42 +66,60 @@ const VERSIONED = /^([^@\s]+)@(v?\d[\w.+-]*)$/
  * One for each event of an entry. Seals and the records of genesis have none. Throws FormatError.
  * @param submitter the member that has signed the entry
  * @param senders the declarations of connectors and collectors
+ * @param open puts decrypted values into an event before it is read
  */
 export function activitiesIn(
   envelope: Signed,
   submitter: string,
   senders: readonly Declaration[],
+  open: (event: AuditEvent) => AuditEvent = (event) => event,
 ): Activity[] {
   const entry = entryOf({ envelope, index: 0, submitter })!
-  const recorded = recordedIn(entry, { seal: 0, recordedMs: 0 }, { declarations: senders })
-  return entry.events.map((event, i) => activityOf(event, recorded[i]!))
+  const events = entry.events.map((event) => open(event))
+  const recorded = recordedIn({ ...entry, events }, { seal: 0, recordedMs: 0 }, { declarations: senders })
+  const isByNode = entry.kind === 'events' && submitter.startsWith(gatewayName(''))
+  return events.map((event, i) => activityOf(event, recorded[i]!, isByNode && event.authid === undefined))
 }
 
-function activityOf(event: AuditEvent, recorded: RecordedEvent): Activity {
-  const { type, subject, reporter, commit } = recorded
+/** @param isOwn whether a node has recorded the event itself */
+function activityOf(event: AuditEvent, recorded: RecordedEvent, isOwn: boolean): Activity {
+  const { type, subject, reporter, commit, isActorEncrypted = false } = recorded
   const data = withCustom(event.data) as Json | undefined
-  const evidence = recorded.evidence?.find(({ isOnlyAgainst }) => !isOnlyAgainst)
-  const kind = evidence?.kind
+  const declared = recorded.evidence?.find(({ isOnlyAgainst }) => !isOnlyAgainst)
+  const kind = declared?.kind
   const phase = phaseOf(type, kind)
+  const evidence = recorded.evidence ? declared : statedIn(data)
+  const isRecord = evidence ? OF_RECORDS.has(evidence.kind) : !recorded.evidence && hasRecordFields(data)
+  // A node also records the reads of people whom it does not know.
+  const node = isOwn && !isRecord && kind !== 'read of the ledger' ? reporter : undefined
   // A gate decides by itself, whoever has started the pipeline.
-  const named = kind === 'passed gate' ? undefined : (evidence?.actor ?? recorded.actor)
-  const actor = named ?? reporter.replace(/^webhook\//, '')
+  const namedActor = kind === 'passed gate' ? 'the gate' : (evidence?.actor ?? recorded.namedActor ?? node)
   // This prefix says that the event is not by whom it claims, so it must stay visible.
   const isForged = type.startsWith('not by ')
   const verb = isForged ? undefined : evidence ? declaredVerb(evidence, phase) : verbInType(type, subject)
   const action = verb ?? (isForged ? type : kindInWords(type))
   const rule = OWN_ALERT.test(type) ? textAt(data, 'rule') : undefined
-  const object = rule ?? subject.replace(VERSIONED, '$1 $2')
+  const object = isRecord ? objectOf(data, subject) : (rule ?? subject.replace(VERSIONED, '$1 $2'))
   const findings = findingsOf(recorded, data)
   const outcome = outcomeOf(recorded, evidence?.outcome)
-  const detail = rule === undefined ? detailOf(kind, data, findings?.critical) : `for ${subject}`
-  const said = verb === undefined ? `${actor}: ${action}, ${object}` : `${actor} ${verb} ${object}`
+  const detail = isRecord
+    ? purposeIn(data)
+    : rule === undefined
+      ? detailOf(kind, data, findings?.critical)
+      : `for ${subject}`
+  const deed = verb === undefined ? `${action}, ${object}` : `${verb} ${object}`
+  const said =
+    namedActor === undefined
+      ? deed.replace(/^./, (letter) => letter.toUpperCase())
+      : `${namedActor}${verb === undefined ? ':' : ''} ${deed}`
   const isUnsaid = outcome === 'failure' && !/fail|refus|not/.test(action)
   const sentence = [said, detail, isUnsaid && '(failed)'].filter(Boolean).join(' ')
   const trace = traceOf(event, data)
   return {
     event,
-    actor,
+    namedActor,
+    isActorEncrypted,
+    isRecord,
     reporter,
     action,
     object,
@@ -106,6 +132,25 @@ function activityOf(event: AuditEvent, recorded: RecordedEvent): Activity {
     findings,
     sentence,
   }
+}
+
+const hasRecordFields = (data: Json | undefined) =>
+  at(data, 'action') !== undefined && (at(data, 'object') ?? at(data, 'purpose')) !== undefined
+
+/** A record whose type names no action is no evidence, but reads like one. */
+function statedIn(data: Json | undefined): Evidence | undefined {
+  const action = hasRecordFields(data) ? actionOf(textAt(data, 'action')) : undefined
+  return action && { kind: RECORD_KINDS[action][0], ...recordEnding(data) }
+}
+
+function objectOf(data: Json | undefined, subject: string): string {
+  const object = textAt(data, 'object') ?? subject
+  return `${object}/`.startsWith(`${subject}/`) ? object : `${object} of ${subject}`
+}
+
+function purposeIn(data: Json | undefined): string | undefined {
+  const [recipient, purpose] = [textAt(data, 'recipient'), textAt(data, 'purpose')]
+  return [recipient && `to ${recipient}`, purpose && `for ${purpose}`].filter(Boolean).join(' ') || undefined
 }
 
 function declaredVerb(evidence: Evidence, phase: Phase | undefined): string | undefined {

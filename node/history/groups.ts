@@ -71,7 +71,7 @@ function declaredItem(event: RecordedEvent, evidence: Evidence): EvidenceItem {
     result,
     hasHappened: result !== 'skipped' && !evidence.isOnlyAgainst,
     ...(word !== undefined && { outcome: word }),
-    ...(actor !== undefined && { actor }),
+    ...(actor !== undefined && { actor, namedActor: actor }),
     ...(series !== undefined && { series }),
   }
 }

@@ -10,13 +10,14 @@ import { readScan, type Scan } from '../capture/evidence/read-scan.ts'
 import { GATE_TYPES } from '../capture/gate-types.ts'
 import { textAt, textsAt } from '../capture/members.ts'
 import type { ReleaseFacts } from '../capture/release-facts.ts'
+import { type Actors, actorsOf } from './actors.ts'
 import { artifactsOf, builtFromIn } from './artifacts.ts'
 import { SHORT_DIGITS } from './commits.ts'
 import { ATTESTED } from './declarations/attestations.ts'
 import { readEvidence } from './declarations/read-evidence.ts'
 import { PLAIN_WORDS } from './declarations/words.ts'
 
-export interface RecordedEvent {
+export interface RecordedEvent extends Actors {
   /** The place of its entry in the ledger. */
   readonly index: number
   /** The place of the seal of its block. Unknown if the entry was read without the block. */
@@ -34,8 +35,6 @@ export interface RecordedEvent {
   readonly reporter: string
   /** The reporter is a platform whose webhook names who acted. A node has verified it, and made the event. */
   readonly isByPlatform?: true
-  /** Who did it, as the reporter says. */
-  readonly actor?: string
   /** What it is declared to be evidence of. Undefined if nothing declares it. */
   readonly evidence?: readonly Evidence[]
   /** The sender's word for how it ended, in lower case. Users' own groups of events select by it. */
@@ -89,22 +88,6 @@ export interface ReportFile {
 }
 
 /** The usual fields, for plain events and for users' own groups. What a declaration says goes first. */
-const ACTORS = [
-  'sender.login',
-  'actor.account_id',
-  'actor.name',
-  'user.username',
-  'user_username',
-  'by',
-  // Of SLSA provenance, the platform that has built the artifact.
-  'predicate.runDetails.builder.id',
-  'predicate.builder.id',
-  'claims.builder',
-  'subject.content.user',
-  'subject.content.creator',
-  'actor',
-]
-
 const OUTCOMES = [
   'review.state',
   // Of merge requests: their state only says that they are open.
@@ -161,7 +144,6 @@ export function recordedEvent(
   const data = GATE_TYPES.includes(type) ? ofGate(given) : given
   const declared = { type, source, subject, data }
   const reading = readEvidence(declared, senders)
-  const actor = reading?.actor ?? textAt(given, ...ACTORS) ?? textAt(event as JsonObject, 'actor')
   const report = reportOf(event, data)
   const word = reading?.evidence[0]?.word
   const outcome = wordInType(type) ?? (report && word) ?? textAt(given, ...OUTCOMES) ?? word
@@ -194,7 +176,7 @@ export function recordedEvent(
     ...(predicateType?.includes('://') && { predicateType }),
     reporter,
     ...(isByPlatform && { isByPlatform }),
-    ...(actor !== undefined && { actor }),
+    ...actorsOf(event as JsonObject, given, reading),
     ...(reading && { evidence: reading.evidence }),
     ...(outcome !== undefined && { outcome: outcome.toLowerCase() }),
     ...(commit !== undefined && { commit }),

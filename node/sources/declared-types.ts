@@ -8,6 +8,7 @@ import type { Pair } from '../client/epoch-index.ts'
 import { ATTESTED } from '../history/declarations/attestations.ts'
 import { plainNamesOf } from '../history/declarations/plain.ts'
 import { readEvidence } from '../history/declarations/read-evidence.ts'
+import { RECORD_KINDS, recordPatternsOf, recordTypeOf } from '../history/declarations/record-types.ts'
 import type { Group } from '../history/groups.ts'
 import { BoundedMap } from '../platform/bounded-map.ts'
 import { DECLARATIONS } from './declarations.ts'
@@ -65,6 +66,7 @@ const GENERAL: Table = [
   [`${OWN}alert.acknowledged*`, 'acknowledgement'],
   [`${OWN}vault.erased*`, 'destruction of keys'],
   [`${OWN}sensitive.read*`, 'read of protected data'],
+  [`${OWN}ledger.queried*`, 'read of the ledger'],
   [`${OWN}decision.*`, 'use of administrator rights'],
   [`${OWN}decision.erasure*`, 'erasure'],
   [`${OWN}quantum.circuit.version*`, 'circuit version'],
@@ -122,7 +124,9 @@ function probe({ source, type }: Pair): Potential {
   if (DECLARATIONS.some((sender) => sender(event)) && !SENDERS.some(([pattern]) => matches(pattern, type)))
     return { isDeclared: true, kinds: Object.keys(KINDS) as EvidenceKind[], isOfRequest: true }
   const reading = readEvidence(event, DECLARATIONS)
+  const action = reading ? undefined : recordTypeOf(type)?.action
   const kinds = new Set([
+    ...(action ? RECORD_KINDS[action] : []),
     ...(reading?.evidence ?? []).map(({ kind }) => kind),
     ...WITH_DATA.flatMap(([pattern, ...more]) => (matches(pattern, type) ? more : [])),
   ])
@@ -144,6 +148,7 @@ export function typePatternsOf(kind: EvidenceKind): string[] {
   const plain = plainNamesOf(kind).flatMap((name) => [`${name}*`, `*.${name}*`])
   return [
     ...plain,
+    ...recordPatternsOf(kind),
     ...[...GENERAL, ...SENDERS].flatMap(([pattern, ...kinds]) => (kinds.includes(kind) ? [pattern] : [])),
   ]
 }

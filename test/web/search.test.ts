@@ -16,7 +16,10 @@ describe('the search field', () => {
       { from: '2026-01-31T22:00:00.000Z', to: new Date('2026-01-31T23:59:59.999').toISOString() },
     ],
     [searchFor('subject', 'Release "Q4" \\ x'), { subject: 'Release "Q4" \\ x' }],
-    ['actor:dana outcome:failure outcome:cancelled', { actor: 'dana', outcome: ['failure', 'cancelled'] }],
+    [
+      'actor:dana outcome:failure outcome:cancelled',
+      { namedActor: 'dana', outcome: ['failure', 'cancelled'] },
+    ],
     ['phase:"" time:recorded findings:critical', { phase: '', time: 'recorded', openCritical: true }],
     ['subject:"web *"', { subject: 'web *' }],
     [searchFor('subject', 'a*'), { subject: ['a*'] }],

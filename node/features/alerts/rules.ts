@@ -213,7 +213,7 @@ export const BUILT_IN = builtIn({
     judge: 'ledger',
   },
   'unusual-actor': {
-    watches: 'for how long only other actors have logged events of a source',
+    watches: 'for how long only other reporters have logged events of a source',
     threshold: 7,
     unit: 'days',
     severity: 'info',

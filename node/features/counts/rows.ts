@@ -9,7 +9,7 @@ import { timestampMs } from '../../platform/timestamp-ms.ts'
 import { DECLARATIONS } from '../../sources/declarations.ts'
 
 /** Raise it when the same events give other rows. Nodes then rebuild their index. */
-export const ROWS_VERSION = 2
+export const ROWS_VERSION = 3
 
 export const TEXTS = [...EVENT_ATTRIBUTES, 'series'] as const
 export type TextName = (typeof TEXTS)[number]
@@ -53,7 +53,16 @@ export function rowsOf(view: EntryView, activity: Activity, position: number): R
   const claims = claimsOf(view.entry)
   const claim = claims[position]
   if (!claim) return []
-  const { actor, outcome = '', phase = '', kind = '', commit = '', trace = '', findings } = activity
+  const {
+    namedActor = '',
+    reporter,
+    outcome = '',
+    phase = '',
+    kind = '',
+    commit = '',
+    trace = '',
+    findings,
+  } = activity
   const recorded = Date.parse(view.recorded!)
   const payloadType = String(view.entry.payloadType)
   const row: Row = {
@@ -67,7 +76,9 @@ export function rowsOf(view: EntryView, activity: Activity, position: number): R
     type: claim.type,
     subject: claim.subject,
     submitter: view.submitter ?? '',
-    actor,
+    // Programs rely on this fallback. The pages use `namedActor`.
+    actor: (kind !== 'passed gate' && namedActor) || reporter.replace(/^webhook\//, ''),
+    namedActor,
     outcome,
     phase,
     kind,

@@ -24,6 +24,7 @@ const MEANINGS: Readonly<Record<EventAttribute, string>> = {
   subject: 'The subject',
   submitter: 'The member that signed the entry',
   actor: 'Who did it as the event says, or else who reported it',
+  namedActor: 'Who did it as the event says; empty if it names nobody',
   outcome: 'success, failure, cancelled, skipped or unknown',
   phase: 'plan, code, build, test, release, deploy, operate or monitor',
   kind: 'What the event is evidence of, such as deployment',

@@ -15,7 +15,7 @@ export function versionIn(found: Recorded, circuit: string): Version | undefined
 
 /** Who made a version, as far as its record tells. */
 export function authorOf({ data: { author }, source, submitter }: Version): string {
-  return author === undefined ? submitter : `${author}, says ${source}`
+  return author === undefined ? `not named, signed by ${submitter}` : `${author}, says ${source}`
 }
 
 /** Anyone who may log can write other data under this type. */

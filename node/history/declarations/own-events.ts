@@ -44,6 +44,8 @@ function evidenceOf(name: string, { source, data }: DeclaredEvent): Evidence[] {
       return matches('//*/vault/*', source) ? happened('destruction of keys') : []
     case 'sensitive.read':
       return happened('read of protected data')
+    case 'ledger.queried':
+      return happened('read of the ledger')
     case 'member.admitted':
     case 'member.removed':
       return happened('change of access rights', 'use of administrator rights')

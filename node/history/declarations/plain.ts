@@ -16,7 +16,9 @@ import {
 } from '../../capture/declaration.ts'
 import { summaryEvidence } from '../../capture/evidence/declarations.ts'
 import { at, objectsAt, textAt } from '../../capture/members.ts'
-import { PLAIN_WORDS } from './words.ts'
+import { actionOf } from '../../capture/record-actions.ts'
+import { RECORD_KINDS, recordTypeOf } from './record-types.ts'
+import { PLAIN_WORDS, plainName } from './words.ts'
 
 /** These types say all by themselves. */
 const FACTS: ReadonlyMap<string, EvidenceKind> = new Map([
@@ -37,7 +39,6 @@ const NAMES: readonly (readonly [EvidenceKind, ...string[]])[] = [
   ['successful test', 'test', 'tests'],
   ['security scan', 'scan'],
   ['list of components', 'sbom'],
-  ['read of protected data', 'data.read', 'data.exported', 'record.read'],
   ['erasure', 'data.erased'],
   ['change of access rights', 'access'],
   ['use of administrator rights', 'admin'],
@@ -72,6 +73,7 @@ const FAILURE_FIELD = /^(?:failed|failures|error|rejected)$/
 const REFUSALS = ['reject', 'deny', 'decline', 'refuse']
 /** As in `--event "Tests not passed"`. */
 const NEGATIONS = ['not', 'no', 'never', 'partially', 'partly']
+const UNKNOWN: Ending = { outcome: 'unknown' }
 const WORST_FIRST: readonly Outcome[] = ['failure', 'cancelled', 'unknown', 'skipped', 'success']
 
 /** With what the types of this kind begin, after any domain name. None of them begins with another one. */
@@ -85,9 +87,32 @@ export function plainNamesOf(kind: EvidenceKind): string[] {
 
 export const plainEvents: Declaration = (event) => {
   const type = event.type.toLowerCase().replace(VERSION, '')
-  const evidence = read(type, event) ?? read(type.replace(DOMAIN, ''), event)
+  const evidence = read(type, event) ?? read(type.replace(DOMAIN, ''), event) ?? readRecord(type, event)
   return evidence && { evidence }
 }
+
+function readRecord(type: string, { subject, data }: DeclaredEvent): Evidence[] | undefined {
+  const found = recordTypeOf(type)
+  if (!found || !(found.isOfData || actionOf(textAt(data, 'action')) === found.action)) return undefined
+  const ending = recordEnding(data, found.words)
+  const seriesId = JSON.stringify([subject, qualifiersIn(found.words), textAt(data, 'environment')])
+  return RECORD_KINDS[found.action].map((kind) => ({ kind, ...ending, seriesId }))
+}
+
+/** @param words those of the type after the action */
+export function recordEnding(data: Json | undefined, words: readonly string[] = []): Ending {
+  const endings = (fields: Json | undefined) => runEndings('read of protected data', words, fields)
+  const outcome = at(data, 'outcome') ?? undefined
+  // Another field, such as `status: "pending"`, may describe the object. It must not keep an access out of a report.
+  if (outcome !== undefined) return worstOf(endings({ outcome })) ?? (isObject(outcome) ? UNKNOWN : SUCCESS)
+  const said = worstOf(endings(data))
+  if (said?.outcome === 'skipped' && !words.includes(said.word!)) return UNKNOWN
+  return said ?? (qualifiersIn(words).length === 0 ? SUCCESS : UNKNOWN)
+}
+
+/** Words such as `unit` in `test.unit.passed` tell series apart. */
+const qualifiersIn = (words: readonly string[]) =>
+  words.filter((word) => !ENDED.includes(word) && !isOutcomeWord(word))
 
 function read(type: string, { subject, data }: DeclaredEvent): Evidence[] | undefined {
   const fact = FACTS.get(type)
@@ -97,8 +122,7 @@ function read(type: string, { subject, data }: DeclaredEvent): Evidence[] | unde
     if (name === undefined) continue
     const words = type.slice(name.length).split('.').slice(1)
     const said = ACTIONS.includes(kind) ? actionEndings(words, data) : runEndings(kind, words, data)
-    // Words such as `unit` in `test.unit.passed` tell series apart.
-    const qualifiers = words.filter((word) => !ENDED.includes(word) && !isOutcomeWord(word))
+    const qualifiers = qualifiersIn(words)
     const tools = objectsAt(data, 'tools').map((tool) => textAt(tool, 'name'))
     const seriesId = JSON.stringify([
       subject,
@@ -111,7 +135,7 @@ function read(type: string, { subject, data }: DeclaredEvent): Evidence[] | unde
     if (summary) return summary.map((each) => ({ ...each, ...worstOf([each, ...said]), seriesId }))
     // A test has to state its result. So has a type with words that may mean anything, such as `approval.retracted`.
     const isEvident = kind !== 'successful test' && (ACTIONS.includes(kind) || qualifiers.length === 0)
-    const ending = worstOf(said) ?? (isEvident ? SUCCESS : { outcome: 'unknown' })
+    const ending = worstOf(said) ?? (isEvident ? SUCCESS : UNKNOWN)
     return [{ kind, ...ending, seriesId }]
   }
   return undefined
@@ -127,7 +151,7 @@ function runEndings(kind: EvidenceKind, words: readonly string[], data: Json | u
   const isNegated = words.some((word, i) => NEGATIONS.includes(word) && isOutcomeWord(words[i + 1] ?? ''))
   const isFailed = valuesOf(data, FAILURE_FIELD).some(isSet) || valuesOf(data, OUTCOME_FIELD).includes(false)
   if (isFailed) return [...said, { outcome: 'failure', word: 'failure' }]
-  if (isNegated) return [...said, { outcome: 'unknown' }]
+  if (isNegated) return [...said, UNKNOWN]
   if (kind === 'approval' && said.length === 0) said.push(...refusalsIn(data))
   const isSentence = said.length === 0 && words.join() === 'event' && at(data, 'file') === undefined
   return isSentence ? progressIn(textAt(data, 'text')) : said
@@ -179,9 +203,6 @@ function actionEndings(words: readonly string[], data: Json | undefined): Ending
     .map((word) => endingOf(word, ACTION_WORDS))
     .filter(({ outcome }) => outcome !== 'unknown')
 }
-
-/** The same for `Approval Status`, `approval_status` and `approvalStatus`. */
-const plainName = (name: string) => name.toLowerCase().replace(/[\s_-]/g, '')
 
 /** Whether a field of this name says how an event ended, so that an empty one differs from none. */
 export function isOutcomeField(name: string): boolean {

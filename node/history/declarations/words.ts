@@ -17,3 +17,6 @@ export const PLAIN_WORDS = {
   cancelled: ['cancel', 'canceled', 'cancelled', 'aborted', 'stopped'],
   skipped: ['skipped', 'neutral', ...IN_PROGRESS],
 } satisfies OutcomeWords
+
+/** The same for `Approval Status`, `approval_status` and `approvalStatus`. */
+export const plainName = (name: string): string => name.toLowerCase().replace(/[\s_-]/g, '')

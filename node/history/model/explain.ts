@@ -96,7 +96,8 @@ function explainRequest(records: Records, chain: Chain, request: ChangeRequest):
         const at = commit === undefined ? '' : ` at ${shortOf(commit)}`
         const note = whyIneligible(actor, review, undefined)
         const answer = result === 'success' ? 'approved' : `answered "${outcome}"`
-        return reason(`${actor} ${answer}${at}${note ? ` (${note})` : ''}`, [review])
+        const who = review.actor ?? `Somebody, as reported by ${review.reporter},`
+        return reason(`${who} ${answer}${at}${note ? ` (${note})` : ''}`, [review])
       }),
       ...(reviews.length === 0 ? [broken('No review is recorded')] : []),
     ],

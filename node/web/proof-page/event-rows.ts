@@ -12,6 +12,8 @@ import { leafHash } from '../../../src/merkle/hash.ts'
 import { recordsAmong } from '../../features/quantum/read-record.ts'
 import { about } from '../../features/quantum/time-line.ts'
 import { type Activity, activitiesIn } from '../../history/activity.ts'
+import { actorText } from '../../history/actors.ts'
+import { changeText, recordIn, type ShownRecord } from '../../history/audit-record.ts'
 import { DECLARATIONS } from '../../sources/declarations.ts'
 
 export interface EventRow {
@@ -26,6 +28,7 @@ export interface EventRow {
   readonly source?: string
   readonly time?: string | undefined
   readonly actor?: string
+  readonly record?: ShownRecord
   readonly outcome?: string | undefined
   readonly phase?: string | undefined
   /** Only if it is not the submitter. */
@@ -84,9 +87,10 @@ export class EventRows {
     return this.#ids.get(index)!
   }
 
-  #textOf({ index, position: _, recordedMs, ...texts }: EventRow): string {
+  #textOf({ index, position: _, recordedMs, record, ...texts }: EventRow): string {
     const recorded = recordedMs === undefined ? '' : new Date(recordedMs).toISOString()
-    return [recorded, this.#idOf(index), ...Object.values(texts)].join('\n').toLowerCase()
+    const ofRecord = [record?.outcome, ...(record?.changes.map(changeText) ?? [])]
+    return [recorded, this.#idOf(index), ...Object.values(texts), ...ofRecord].join('\n').toLowerCase()
   }
 }
 
@@ -112,10 +116,12 @@ function rowsOf({ index, envelope, recordedMs, submitter }: ClaimedEntry): Event
     return [{ index, position: 0, recordedMs, sentence, type: payloadType }]
   }
   return activitiesIn(envelope, submitter?.name ?? '', DECLARATIONS).map((activity, position) => {
-    const { event, actor, outcome, phase, reporter } = activity
+    const { event, isRecord, outcome, phase, reporter } = activity
     const { type, subject, source, time } = event
     return {
-      ...{ index, position, recordedMs, type, subject, source, actor, outcome, phase },
+      ...{ index, position, recordedMs, type, subject, source, outcome, phase },
+      actor: actorText(activity),
+      ...(isRecord && { record: recordIn(event) }),
       sentence: sentenceOf(activity),
       time: typeof time === 'string' ? time : undefined,
       reporter: reporter === submitter?.name ? undefined : reporter,

@@ -1,6 +1,8 @@
 /** The events of a proof: who did what, and when. One page at a time, with a search. */
+import type { JSX } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
 import { Card } from '../dashboard/components/card.tsx'
+import { Changes } from '../dashboard/components/changes.tsx'
 import { PhaseIcon } from '../dashboard/components/icon.tsx'
 import { Pill } from '../dashboard/components/status.tsx'
 import { Pager } from '../dashboard/components/table.tsx'
@@ -71,10 +73,15 @@ export function Events({ listing: { rows, offset, total, search }, isVerified, s
 }
 
 function Event({ row, isOpen }: { readonly row: ListedEvent; readonly isOpen: boolean }) {
-  const { recordedMs, sentence, outcome, phase, recorded, signed } = row
-  const facts: [string, string | undefined][] = [
+  const { recordedMs, sentence, outcome, phase, recorded, signed, record } = row
+  const facts: [string, string | JSX.Element | undefined][] = [
     ['Actor', row.actor],
     ['Subject', row.subject],
+    ['Object', record?.object],
+    ['Purpose', record?.purpose],
+    ['Recipient', record?.recipient],
+    ['Stated outcome', record?.outcome === outcome ? undefined : record?.outcome],
+    ['Changes', record?.changes.length ? <Changes key="changes" of={record.changes} /> : undefined],
     ['Type', row.type],
     ['Source', row.source],
     [
@@ -106,7 +113,7 @@ function Event({ row, isOpen }: { readonly row: ListedEvent; readonly isOpen: bo
             value && (
               <>
                 <dt>{name}</dt>
-                <dd>{visible(value)}</dd>
+                <dd>{typeof value === 'string' ? visible(value) : value}</dd>
               </>
             ),
         )}

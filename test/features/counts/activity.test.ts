@@ -31,11 +31,11 @@ describe('the activity of an event', () => {
       'success',
       'deploy',
     ],
-    ['deploy.failed', {}, 'ci failed to deploy web 1.4.2', 'failure', 'deploy'],
-    ['deploy.started', {}, 'ci reported a deployment of web 1.4.2', 'skipped', 'deploy'],
-    ['test.unit', { outcome: 'failed' }, 'ci tested web 1.4.2 (failed)', 'failure', 'test'],
-    ['scan.report', { severities }, 'ci scanned web 1.4.2 with 2 critical findings', 'success', 'test'],
-    ['gate.refused', { actor: 'priya' }, 'ci refused the release of web 1.4.2', 'failure', 'release'],
+    ['deploy.failed', {}, 'Failed to deploy web 1.4.2', 'failure', 'deploy'],
+    ['deploy.started', {}, 'Reported a deployment of web 1.4.2', 'skipped', 'deploy'],
+    ['test.unit', { outcome: 'failed' }, 'Tested web 1.4.2 (failed)', 'failure', 'test'],
+    ['scan.report', { severities }, 'Scanned web 1.4.2 with 2 critical findings', 'success', 'test'],
+    ['gate.refused', { actor: 'priya' }, 'the gate refused the release of web 1.4.2', 'failure', 'release'],
     ['login.failed', { actor: 'eve' }, 'eve failed to log in to web 1.4.2', 'failure', 'operate'],
     [
       'com.github.issues.closed',
@@ -44,7 +44,7 @@ describe('the activity of an event', () => {
       undefined,
       'plan',
     ],
-    ['qkd.link.degraded', {}, 'ci: link degraded, web 1.4.2', undefined, 'monitor'],
+    ['qkd.link.degraded', {}, 'Link degraded, web 1.4.2', undefined, 'monitor'],
   ] as const
   for (const [type, data, ...expected] of cases) {
     it(`reads ${type} as "${expected[0]}"`, () => {
@@ -55,12 +55,12 @@ describe('the activity of an event', () => {
 
   it('names the holder of a token only if a node has signed for it', () => {
     const event = { type: 'deploy', authid: 'dana' }
-    assert.deepEqual([read(event, 'gateway-alpha').actor, read(event, 'ci').actor], ['dana', 'ci'])
+    assert.deepEqual([read(event, 'gateway-alpha').reporter, read(event, 'ci').reporter], ['dana', 'ci'])
   })
 
   it('says the text of `qat log --event` once', () => {
     const { sentence } = read({ type: 'my.first.event', subject: 'My first event' })
-    assert.equal(sentence, 'ci logged My first event')
+    assert.equal(sentence, 'Logged My first event')
   })
 
   it('names the rule of an alert', () => {
@@ -136,8 +136,8 @@ describe('the activity of an event', () => {
       'jenkins',
     ]
     const all = [...names.map(firstSample), ...cases.map(([type, data]) => read({ type, data }))]
-    const rows = all.map(({ actor, outcome, phase, kind, commit, findings }) => [
-      actor,
+    const rows = all.map(({ namedActor, outcome, phase, kind, commit, findings }) => [
+      namedActor,
       outcome,
       phase,
       kind,
@@ -146,7 +146,7 @@ describe('the activity of an event', () => {
     ])
     assert.deepEqual(
       [ROWS_VERSION, hash('sha256', JSON.stringify(rows)).slice(0, 16)],
-      [2, '79371853e232e9d4'],
+      [3, '843eec156bd0c942'],
       'If events are read differently now, raise ROWS_VERSION, so that nodes rebuild their index.',
     )
   })

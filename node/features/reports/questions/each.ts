@@ -3,6 +3,7 @@
  * change, or every alert an answer within a day.
  */
 
+import { actorText } from '../../../history/actors.ts'
 import type { EvidenceItem } from '../../../history/groups.ts'
 import { isIn, mayBeLive } from '../../../history/model/environments.ts'
 import type { Period } from '../../../history/read-period.ts'
@@ -100,11 +101,11 @@ function delays({ events: name, needs }: Ask<'each'>, answered: readonly Match[]
 }
 
 function exceptions(bad: readonly Match[]): Table {
-  const hasActors = bad.some(({ event }) => event.actor !== undefined)
+  const hasActors = bad.some(({ event }) => event.namedActor !== undefined)
   const rows = bad.map(({ event, why }) => [
     minuteOf(event.recordedMs),
     event.subject,
-    ...(hasActors ? [event.actor ?? 'not named'] : []),
+    ...(hasActors ? [actorText(event)] : []),
     why!,
     event,
   ])

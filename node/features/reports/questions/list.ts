@@ -1,5 +1,6 @@
 /** What happened, and who did it? */
 
+import { actorText } from '../../../history/actors.ts'
 import type { EvidenceItem } from '../../../history/groups.ts'
 import type { RecordedEvent } from '../../../history/recorded-event.ts'
 import type { Ask } from '../controls/control-map.ts'
@@ -14,7 +15,6 @@ const HEADS = {
   type: 'Event type',
 } as const
 
-const NOT_NAMED = 'not named'
 const NAMES_MAX = 2
 const NAME_CHARS_MAX = 24
 
@@ -23,7 +23,7 @@ export function list({ events: name, by }: Ask<'list'>, asked: Asked): Answer {
   if (events.length === 0) return asked.gap(name)
   const isFailed = ({ result }: EvidenceItem) => result === 'failure' || result === 'cancelled'
   const failed = events.filter(isFailed)
-  const nameOf = (event: RecordedEvent) => event[by] ?? NOT_NAMED
+  const nameOf = (event: RecordedEvent) => (by === 'actor' ? actorText(event) : event[by])
   const last = new Map(events.map((event) => [nameOf(event), event]))
   const counts = tally(events, nameOf)
   const rows = counts.map(([who, count]) => {
@@ -32,13 +32,15 @@ export function list({ events: name, by }: Ask<'list'>, asked: Asked): Answer {
   })
   const total = asked.counted(events.length, name)
   const ended = failed.length > 0 ? ` ${failed.length.toLocaleString('en')} of them failed.` : ''
+  const isNamed = ({ namedActor }: RecordedEvent) => by !== 'actor' || namedActor !== undefined
+  const unnamed = events.filter((event) => !isNamed(event))
+  const names = tally(events.filter(isNamed), nameOf).map(([who]) => who)
+  const found = names.length === 0 ? 'gap' : unnamed.length > 0 ? 'exceptions' : 'evidence'
+  const rest = found === 'exceptions' ? `; ${unnamed.length.toLocaleString('en')} with nobody named` : ''
   return {
-    found: 'evidence',
-    short: `${total}${byWhom(
-      by,
-      counts.map(([who]) => who),
-    )}`,
-    text: `The ledger has ${total} in this period.${ended} ${repeatsOf(name, asked)}${reportersOf(events)}`,
+    found,
+    short: `${total}${byWhom(by, names)}${rest}`,
+    text: `The ledger has ${total} in this period.${ended}${withoutActor(unnamed)} ${repeatsOf(name, asked)}${reportersOf(events)}`,
     plots: [
       asked.plot(name, [
         { name: failed.length > 0 ? 'others' : '', events: events.filter((event) => !isFailed(event)) },
@@ -46,16 +48,23 @@ export function list({ events: name, by }: Ask<'list'>, asked: Asked): Answer {
       ]),
     ],
     tables: [tableOf('', [HEADS[by], 'Count', 'Last recorded (UTC)', 'Last entry'], rows)],
-    cited: [...new Set([...last.values(), ...failed, ...events])],
+    cited: [...new Set([...last.values(), ...unnamed, ...failed, ...events])],
   }
+}
+
+/** Empty, or sentences with a space before each. */
+function withoutActor(unnamed: readonly RecordedEvent[]): string {
+  if (unnamed.length === 0) return ''
+  const encrypted = unnamed.filter(({ isActorEncrypted }) => isActorEncrypted).length
+  const hidden = encrypted > 0 ? ` The actor is encrypted in ${encrypted.toLocaleString('en')} of these.` : ''
+  return ` For ${unnamed.length.toLocaleString('en')} of them, this report cannot say who did it.${hidden}`
 }
 
 /** Such as ", by dana, eli and 3 more". Subjects can identify patients or customers, so only the table has them. */
 function byWhom(by: Ask<'list'>['by'], names: readonly string[]): string {
   if (by !== 'actor' && by !== 'reporter') return ''
-  const named = names.filter((name) => name !== NOT_NAMED)
-  if (named.length === 0) return ', with nobody named'
-  const shown = named
+  if (names.length === 0) return ', with nobody named'
+  const shown = names
     .slice(0, NAMES_MAX)
     .map((name) =>
       name.length > NAME_CHARS_MAX ? `${name.slice(0, NAME_CHARS_MAX - 1).toWellFormed()}…` : name,

@@ -11,7 +11,7 @@ import { ACTIVITY_SHOWN, type Summary } from './summary.ts'
 
 /** What nodes record about their own routine. Their alerts have the status line and a page of their own. */
 const HOUSEKEEPING =
-  /^(?:qkd\.link|dev\.quantum-audit-trail\.(?:epoch|time-stamp|retention\.pruned|alert\.(?:opened|ended)))\./
+  /^(?:qkd\.link|dev\.quantum-audit-trail\.(?:epoch|time-stamp|ledger\.queried|retention\.pruned|alert\.(?:opened|ended)))\./
 /** The first page is enough unless it has housekeeping, and listing a sensitive entry counts as reading it. */
 const PAGE_SIZES = [ACTIVITY_SHOWN, 20, 100, 100]
 
@@ -59,7 +59,7 @@ export function Activity({ summary: { period, filter, events } }: { readonly sum
 }
 
 function Sentence({ of: event }: { readonly of: ListedEvent }) {
-  const { actor, sentence } = event
+  const { namedActor: actor = '', sentence } = event
   const rest = sentence.slice(actor.length).replace(/ \(failed\)$/, '')
   return (
     <a href={eventLink(event)} title={visible(sentence)}>

@@ -1,8 +1,9 @@
 /** What one event says. Its values lead to the events that share them. */
-import type { ComponentChildren } from 'preact'
+
 import { scalarAt } from '../../../capture/event-facts.ts'
 import { objectsAt } from '../../../capture/members.ts'
 import { recordType } from '../../../features/quantum/record-types.ts'
+import { actorText } from '../../../history/actors.ts'
 import { PhaseIcon, phaseLabel, Time } from '../components/index.ts'
 import type { ListedEvent } from '../ledger/events.ts'
 import { visible } from '../parts/format.ts'
@@ -13,11 +14,13 @@ import { See } from '../quantum/see.tsx'
 import { searchLink } from '../search/addresses.ts'
 import { OutcomePill } from '../search/event-table.tsx'
 import { searchFor } from '../search/search.ts'
+import { RecordFacts } from './entry-record.tsx'
+import { Fact } from './fact.tsx'
 
 const BAD = /^(fail|error|denied|critical|high$|\d+ critical)/i
 
 export function EventFacts({ of }: { readonly of: ListedEvent }) {
-  const { event, actor, reporter, outcome, phase, commit } = of
+  const { event, namedActor: actor, reporter, outcome, phase, commit } = of
   const { type, subject, source, time, id } = event
   const said: Readonly<Record<string, string | undefined>> = { By: actor, Outcome: outcome, Commit: commit }
   const facts = factsOf(event).filter(([label, value]) => said[label] !== value)
@@ -31,9 +34,12 @@ export function EventFacts({ of }: { readonly of: ListedEvent }) {
   return (
     <dl class="event">
       <Fact label="Actor">
-        <SearchLink name="actor" value={actor} />
-        {reporter !== actor && <span class="muted"> as reported by {visible(reporter)}</span>}
+        {actor === undefined ? actorText(of) : <SearchLink name="actor" value={actor} />}
+        {actor !== undefined && reporter !== actor && (
+          <span class="muted"> as reported by {visible(reporter)}</span>
+        )}
       </Fact>
+      {actor === undefined && <Fact label="Reported by">{visible(reporter)}</Fact>}
       <Fact label="Subject">
         <SearchLink name="subject" value={subject} />
         {isGate && (
@@ -43,6 +49,7 @@ export function EventFacts({ of }: { readonly of: ListedEvent }) {
           </>
         )}
       </Fact>
+      <RecordFacts key={of.key} of={of} />
       {outcome && (
         <Fact label="Outcome">
           <OutcomePill outcome={outcome} />
@@ -87,15 +94,6 @@ export function EventFacts({ of }: { readonly of: ListedEvent }) {
       </Fact>
       {id !== undefined && <Fact label="Event id">{visible(id)}</Fact>}
     </dl>
-  )
-}
-
-function Fact({ label, children }: { readonly label: string; readonly children: ComponentChildren }) {
-  return (
-    <>
-      <dt>{label}</dt>
-      <dd>{children}</dd>
-    </>
   )
 }
 

@@ -190,8 +190,13 @@ function Cells({ release }: { readonly release: LoadedRelease }) {
         {deployment ? (
           <>
             <p>
-              Deployed {visible(deployment.event.listed.detail ?? '')} <span class="muted">by</span>{' '}
-              {visible(deployment.event.listed.actor)}
+              Deployed {visible(deployment.event.listed.detail ?? '')}
+              {deployment.event.listed.namedActor && (
+                <>
+                  {' '}
+                  <span class="muted">by</span> {visible(deployment.event.listed.namedActor)}
+                </>
+              )}
             </p>
             <p class="muted">
               Happened <Time at={deployment.event.listed.happenedMs} />

@@ -1,10 +1,10 @@
 /** Completes a search while it is typed: names of filters, and the values that the ledger has. */
 import { matches } from '../../../../src/ledger/pattern.ts'
-import { EVENT_ATTRIBUTES, EVENT_TIMES, FACET_LIMIT_MAX } from '../../../api/event-filter.ts'
+import { EVENT_TIMES, FACET_LIMIT_MAX } from '../../../api/event-filter.ts'
 import type { Result } from '../../../api/results.ts'
 import type { ValuePage } from '../../../rpc/schemas.ts'
 import { call } from '../ledger/rpc.ts'
-import { FILTERS, searchFor, unescaped } from './search.ts'
+import { ATTRIBUTES, FILTERS, searchFor, unescaped } from './search.ts'
 
 type Values = Result<typeof ValuePage>
 
@@ -63,7 +63,7 @@ export class Completion {
   }
 
   async #valuesOf(filter: string, typed: string): Promise<readonly string[]> {
-    const attribute = EVENT_ATTRIBUTES.find((name) => name === filter)
+    const attribute = ATTRIBUTES.get(filter)
     if (attribute === undefined) return Object.hasOwn(FIXED, filter) ? FIXED[filter]! : []
     const ask = async (pattern: string): Promise<Values> => {
       const params = { [attribute]: pattern, facets: [attribute], facetLimit: FACET_LIMIT_MAX }

@@ -22,18 +22,18 @@ const FORMULA = /(^|[;\r\n])(?=[^\S\r\n]*"*[=+\-@＝＋－＠])/g
 const NUMERIC = /^\s*[.,]?\d[\d.,:/eE%+\-\s]*$/
 const PLAIN_INTEGER = /^(?:0|[1-9]\d{0,10})$/
 
-type Row = Pick<ListedEvent, 'view' | 'position' | 'event' | 'actor' | 'action' | 'outcome' | 'phase'>
+type Row = Pick<ListedEvent, 'view' | 'position' | 'event' | 'namedActor' | 'action' | 'outcome' | 'phase'>
 
 export function csvOf(events: readonly Row[]): string {
   const texts = new Map<Row['view'], readonly string[]>()
-  const rows = events.map(({ view, position, event, actor, action, outcome, phase }) => {
+  const rows = events.map(({ view, position, event, namedActor, action, outcome, phase }) => {
     if (!texts.has(view)) texts.set(view, eventTexts(payloadText(view)))
     const { type, subject, source } = event
     return [
       ...[view.index, view.recorded, kindInWords(type), type, subject, source, view.submitter, view.id],
       // An escape keeps the JSON's value, which an apostrophe would change.
       texts.get(view)![position]!.replace(/;(?=\s*"*[=+\-@＝＋－＠])/g, '\\u003b'),
-      ...[event.id, event.time, actor, action, outcome, phase],
+      ...[event.id, event.time, namedActor, action, outcome, phase],
     ]
   })
   return BYTE_ORDER_MARK + [COLUMNS, ...rows].map((row) => `${row.map(cell).join(',')}\r\n`).join('')

@@ -2,6 +2,7 @@
 import { useMemo } from 'preact/hooks'
 import type { EventTime } from '../../../api/event-filter.ts'
 import type { Outcome } from '../../../capture/declaration.ts'
+import { actorText } from '../../../history/actors.ts'
 import { type Column, DataTable, PhaseIcon, Pill, Time, type Tone } from '../components/index.ts'
 import { Mark, usePlaced } from '../entries/entries.tsx'
 import type { ListedEvent } from '../ledger/events.ts'
@@ -42,7 +43,16 @@ export function EventTable({ name, events, time = 'happened', current, pageSize 
         </>
       ),
     },
-    { title: 'Actor', class: 'actor', cell: ({ actor }) => brief(actor) },
+    {
+      title: 'Actor',
+      class: 'actor',
+      cell: (event) =>
+        event.namedActor === undefined ? (
+          <span class="muted">{actorText(event)}</span>
+        ) : (
+          brief(event.namedActor)
+        ),
+    },
     {
       title: 'Action',
       class: 'action',

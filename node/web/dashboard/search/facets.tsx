@@ -6,7 +6,7 @@ import { Icon } from '../components/index.ts'
 import { brief, visible, withoutHost } from '../parts/format.ts'
 import { narrowedLink, searchLink } from './addresses.ts'
 import { FACETS } from './results.ts'
-import { partsOf, replaced } from './search.ts'
+import { ATTRIBUTES, partsOf, replaced } from './search.ts'
 
 const FEW = 5
 /** About as many characters fit the column. */
@@ -21,7 +21,13 @@ export function Facets({ text, counts }: { readonly text: string; readonly count
         Filter by outcome, actor, source or type <Icon name="down" />
       </button>
       {FACETS.map((name) => (
-        <Facet key={name} name={name} text={text} facet={counts.facets[name]!} total={counts.total} />
+        <Facet
+          key={name}
+          name={name}
+          text={text}
+          facet={counts.facets[ATTRIBUTES.get(name)!]!}
+          total={counts.total}
+        />
       ))}
     </div>
   )

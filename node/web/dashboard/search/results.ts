@@ -9,7 +9,7 @@ import { progress } from '../ledger/live.ts'
 import { call } from '../ledger/rpc.ts'
 import { patiently } from './finding.ts'
 import { countScanned, type Scanned, scan } from './scan.ts'
-import type { EventSearch } from './search.ts'
+import { ATTRIBUTES, type EventSearch } from './search.ts'
 
 export const PAGE_SIZE = 25
 /** A scan pauses after it has found so many more events. */
@@ -20,7 +20,7 @@ const POLL_MS = 2_000
 export const FACETS = ['outcome', 'actor', 'source', 'type'] as const
 
 const tallyOptions = () => ({
-  facets: [...FACETS],
+  facets: FACETS.map((name) => ATTRIBUTES.get(name)!),
   facetLimit: 30,
   histogram: { by: 'phase', buckets: 60, offsetMinutes: -new Date().getTimezoneOffset() } as const,
 })

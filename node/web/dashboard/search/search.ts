@@ -29,8 +29,15 @@ export type EventSearch = EventFilter & Pick<Search, 'text'>
 
 /** The filters that the time picker shows. */
 export const RANGE_FILTERS: readonly string[] = ['since', 'until', 'time']
+/** The attribute behind each filter. The node's own `actor` falls back to the reporter, which no page shows as an actor. */
+export const ATTRIBUTES: ReadonlyMap<string, EventAttribute> = new Map(
+  EVENT_ATTRIBUTES.filter((name) => name !== 'actor').map((name) => [
+    name === 'namedActor' ? 'actor' : name,
+    name,
+  ]),
+)
 /** The names that can stand before a colon. */
-export const FILTERS: readonly string[] = [...EVENT_ATTRIBUTES, 'findings', ...RANGE_FILTERS]
+export const FILTERS: readonly string[] = [...ATTRIBUTES.keys(), 'findings', ...RANGE_FILTERS]
 const PART = /(?:([a-z]+):)?"((?:[^"\\]|\\.)*)"|(\S+)/g
 
 export interface Part {
@@ -61,10 +68,10 @@ export function parseSearch(text: string, nowMs: number): EventSearch | string {
   const parts = partsOf(text)
   const last = (name: string) => parts.findLast(({ filter }) => filter === name)?.value
   const found: { -readonly [Name in keyof EventSearch]: EventSearch[Name] } = {}
-  for (const name of EVENT_ATTRIBUTES) {
+  for (const [name, attribute] of ATTRIBUTES) {
     const wanted = wantedOf(parts, name)
     if (wanted === null) return `"${name}:" takes one pattern, or several values without a star.`
-    if (wanted !== undefined) found[name] = wanted
+    if (wanted !== undefined) found[attribute] = wanted
   }
   for (const [name, limit] of [
     ['since', 'from'],
@@ -90,7 +97,7 @@ export function parseSearch(text: string, nowMs: number): EventSearch | string {
 }
 
 /** Several values of one attribute mean any of them. Null if they cannot be combined. */
-function wantedOf(parts: readonly Part[], name: EventAttribute): Wanted | undefined | null {
+function wantedOf(parts: readonly Part[], name: string): Wanted | undefined | null {
   const own = parts.filter(({ filter }) => filter === name)
   const [first] = own
   if (!first) return undefined
