@@ -426,6 +426,7 @@ async function startOnce(
       routes: opened.flatMap(({ routes }) => routes ?? []),
       files: opened.flatMap(({ files }) => files ?? []),
       onShow: opened.flatMap(({ onShow }) => onShow ?? []),
+      onReader: opened.flatMap(({ onReader }) => onReader ?? []),
       // The store reports only wrong checksums, and not what is missing.
       onCorruption: () => scrubber.scrubNow(),
       tokens: tokenFile.tokens,

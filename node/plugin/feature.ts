@@ -15,6 +15,7 @@ import type { Files } from '../rpc/files.ts'
 import type { FeatureRoutes } from '../rpc/http.ts'
 import type { Recognize } from '../rpc/issued-tokens.ts'
 import type { Method } from '../rpc/method.ts'
+import type { OnReader } from '../rpc/readers.ts'
 
 export interface Feature<C extends TObject = TObject> {
   /** The feature's name, and its field in qat.yaml. */
@@ -57,6 +58,8 @@ export interface OpenFeature<C extends TObject = TObject> {
   readonly recognize?: readonly Recognize[]
   /** Is told which entries callers get, before they get them. Other nodes' copies do not count. */
   readonly onShow?: OnShow
+  /** Is told who reads or counts any entries, before they do. */
+  readonly onReader?: OnReader
   /** Answers questions of the same feature of another member: see Kernel.askPeer. If it rejects, there is no answer. */
   readonly answerPeer?: (from: string, question: Uint8Array) => Promise<Uint8Array>
   /**

@@ -19,6 +19,7 @@ import type { CallContext, Caller } from './context.ts'
 import { CALL_ID_CHARS_MAX, type RpcLimits } from './limits.ts'
 import { overloaded } from './load.ts'
 import type { Method } from './method.ts'
+import { type OnReader, readsLedger } from './readers.ts'
 import { demand, readingScope, unauthorized, type Visitor } from './roles.ts'
 import { type SharedResult, SharedResults } from './shared-results.ts'
 import { compileParams, type ParamsCheck } from './validate.ts'
@@ -30,6 +31,7 @@ export interface DispatchOptions {
   readonly service: Pick<LedgerService, 'barrier' | 'view'>
   readonly contentFor: (visitor: Visitor, onShow: OnShow) => Content
   readonly onShow: OnShow
+  readonly onReader: OnReader
   readonly methods: readonly Method[]
   readonly limits: RpcLimits
   /** Called for every call. `method` is `none` if no method has that name; `outcome` is `ok` or an error code. */
@@ -54,6 +56,7 @@ export function createDispatch({
   service,
   contentFor,
   onShow,
+  onReader,
   methods,
   limits,
   onCall,
@@ -188,6 +191,8 @@ export function createDispatch({
     const given = method.check(call.params)
     const params = method.asSpelled === undefined ? given : asSpelled(given, method.asSpelled, exact)
     if (params.linearizable === true) await service.barrier(WAIT_MS_DEFAULT)
+    const recording = readsLedger(method) && onReader(visitor)
+    if (recording) await recording
     const principal = () => {
       if (visitor.account) return visitor.account
       throw unauthorized()

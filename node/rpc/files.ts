@@ -13,6 +13,7 @@ import type { Access } from './access.ts'
 import type { Connections } from './connections.ts'
 import type { Content } from './content.ts'
 import { headersOf } from './http-errors.ts'
+import type { OnReader } from './readers.ts'
 import type { Need, Visitor } from './roles.ts'
 
 export interface ServedFile {
@@ -41,6 +42,7 @@ export interface FileRouteOptions {
   readonly files: readonly Files[]
   readonly access: Pick<Access, 'visitorOf'>
   readonly contentFor: (visitor: Visitor) => Content
+  readonly onReader: OnReader
   readonly connections: Pick<Connections, 'begin' | 'awaitReader'>
   readonly senderOf: (request: FastifyRequest) => Parameters<Connections['begin']>[1]
   readonly errorOf: (thrown: unknown) => { readonly status: number; readonly error: RpcError }
@@ -52,7 +54,7 @@ export const ABSENT: ReadonlySet<string> = new Set(['not-found', 'not-final', 'p
 
 /** Adds the routes to a scope of their own. */
 export function addFiles(scope: FastifyInstance, options: FileRouteOptions): void {
-  const { files, access, contentFor, connections, senderOf, errorOf, onCall } = options
+  const { files, access, contentFor, onReader, connections, senderOf, errorOf, onCall } = options
   scope.setErrorHandler((thrown, _request, reply) => {
     const { status, error } = errorOf(thrown)
     const { retryAfterMs } = error.facts
@@ -70,6 +72,8 @@ export function addFiles(scope: FastifyInstance, options: FileRouteOptions): voi
       burden.awaitsNode()
       const path = request.url.replace(/\?.*$/, '').slice(1)
       const visitor = access.visitorOf(request)
+      // All other files are pages, hashes or the records of the members.
+      if (request.routeOptions.config.needs === 'read-all') await onReader(visitor)
       // Compression costs time, too, so it is a part of the turn.
       const body = await burden.read(async (onRead) => {
         let bytes = 0

@@ -24,6 +24,7 @@ import type { RpcLimits } from './limits.ts'
 import type { Burden, Load } from './load.ts'
 import type { NotificationQuota } from './notification-quota.ts'
 import { addProbes } from './probes.ts'
+import type { OnReader } from './readers.ts'
 import { type Account, demand, type Need, type Visitor } from './roles.ts'
 import { addSessionRoutes } from './session-routes.ts'
 import { serveSocket } from './socket.ts'
@@ -56,6 +57,7 @@ export interface RouteOptions {
   readonly service: Pick<LedgerService, 'view'>
   readonly files: readonly Files[]
   readonly contentFor: (visitor: Visitor) => Content
+  readonly onReader: OnReader
   /** Called for each path with the right that it needs. */
   readonly onPath: (path: string, needs: Need) => void
   readonly onCall: (method: string, outcome: string) => void

@@ -33,6 +33,7 @@ import type { Method } from './method.ts'
 import { ledgerMethods } from './methods.ts'
 import { NotificationQuota } from './notification-quota.ts'
 import { withDiscovery } from './openrpc.ts'
+import type { OnReader } from './readers.ts'
 import type { Need, Visitor } from './roles.ts'
 import { Sessions } from './sessions.ts'
 import { createHub } from './subscriptions.ts'
@@ -48,6 +49,8 @@ export interface ServerOptions {
   readonly files?: readonly Files[]
   /** Told of the entries that callers get. */
   readonly onShow?: readonly OnShow[]
+  /** Told of everybody who reads or counts entries. */
+  readonly onReader?: readonly OnReader[]
   /** Told that a call has failed on a corrupt or missing record. */
   readonly onCorruption?: () => void
   readonly tokens: TokenStore
@@ -102,17 +105,27 @@ export async function createServer(options: ServerOptions): Promise<Server> {
   const onShow: OnShow = async (visitor, ids) => {
     for (const tell of options.onShow ?? []) await tell(visitor, ids)
   }
+  const onReader: OnReader = (visitor) => {
+    const waits = options.onReader?.flatMap((tell) => tell(visitor) ?? [])
+    return waits?.length ? Promise.all(waits).then(() => {}) : undefined
+  }
   const content = (visitor: Visitor, tell = onShow) => contentFor(visitor, service, tell)
   const dispatch = createDispatch({
     service,
     contentFor: content,
     onShow,
+    onReader,
     methods,
     limits,
     onCall,
     onInternalError,
   })
-  const hub = createHub(service, (err) => logger.error({ err }, 'an event was not delivered'), onShow)
+  const hub = createHub(
+    service,
+    (err) => logger.error({ err }, 'an event was not delivered'),
+    onShow,
+    onReader,
+  )
 
   const http = {
     connectionsCheckingInterval: limits.requestCheckMs,
@@ -165,6 +178,7 @@ export async function createServer(options: ServerOptions): Promise<Server> {
     isOwnName: (host) => names.has(host) || tls?.isFor(host) === true,
     access,
     contentFor: content,
+    onReader,
     limits,
     load,
     quota,

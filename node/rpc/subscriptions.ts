@@ -10,6 +10,7 @@ import type { Topic } from '../api/topics.ts'
 import type { FeedItem, FeedKind, FollowOptions, LedgerService, Skipped } from '../kernel/service.ts'
 import type { OnShow } from './content.ts'
 import { Progress } from './progress.ts'
+import type { OnReader } from './readers.ts'
 import { claimsInScope, isInScope, type Scope, type Visitor } from './roles.ts'
 
 export interface Subscription {
@@ -54,11 +55,13 @@ const RETRY_MS = 1_000
 /**
  * `onError` receives each error of reading or delivering. The follower then resumes from its cursor. `onShow` is told of
  * recorded entries only: a live subscription gets each one when it is recorded, before anybody can say something about it.
+ * `onReader` is told before each entry of any subscription, which may last for days.
  */
 export function createHub(
   service: Pick<LedgerService, 'follow' | 'view'>,
   onError: (error: unknown) => void,
   onShow: OnShow,
+  onReader: OnReader = () => undefined,
 ): Hub {
   const progress = { pages: new Progress(service, 'pages'), programs: new Progress(service, 'programs') }
   const live = new Set<Subscription>()
@@ -116,10 +119,21 @@ export function createHub(
     shared = { stop, kinds }
     // Not left to the feed: another follower may take over before this one has its first item.
     cursor ??= endOf(service.view().status)
-    void follow({ kinds, signal: stop.signal, ...cursor }, (item) => {
+    void follow({ kinds, signal: stop.signal, ...cursor }, async (item) => {
+      if (item.kind === 'skipped') {
+        cursor = after(item, cursor!)
+        return
+      }
+      let subscribers = subscribersOf(item, live)
+      const waits =
+        item.kind === 'entry' ? subscribers.flatMap(({ visitor }) => onReader(visitor()) ?? []) : []
+      if (waits.length > 0) {
+        await Promise.all(waits)
+        if (stop.signal.aborted) return
+        subscribers = subscribersOf(item, live)
+      }
       cursor = after(item, cursor!)
-      if (item.kind === 'skipped') return
-      deliver(item, subscribersOf(item, live))
+      deliver(item, subscribers)
       announceMixed(item, live)
     })
   }
@@ -146,7 +160,10 @@ export function createHub(
         async (item) => {
           if (item.kind === 'skipped') return subscription.drained(item.count)
           if (isVisible(item, subscription)) {
-            if (item.kind === 'entry') await onShow(subscription.visitor(), () => [item.entry.id])
+            if (item.kind === 'entry') {
+              await onReader(subscription.visitor())
+              await onShow(subscription.visitor(), () => [item.entry.id])
+            }
             if (!stop.signal.aborted) deliver(item, [subscription])
           } else if (item.kind === 'entry' && isMixedFor(item.entry, subscription)) {
             // That a withheld entry matches a subject is content, too.

@@ -5,6 +5,7 @@
  */
 import { randomUUID } from 'node:crypto'
 import { formatInstant, type JsonObject } from '../../../src/json.ts'
+import type { Visitor } from '../../rpc/roles.ts'
 
 const PREFIX = 'dev.quantum-audit-trail.sensitive'
 
@@ -12,6 +13,7 @@ export const SENSITIVE_TYPES = {
   marked: `${PREFIX}.marked.v1`,
   unmarked: `${PREFIX}.unmarked.v1`,
   read: `${PREFIX}.read.v1`,
+  queried: 'dev.quantum-audit-trail.ledger.queried.v1',
 } as const
 
 export const markSource = (ledger: string): string => `//${ledger}/sensitive`
@@ -37,6 +39,13 @@ export const readEvent = (
   place: Place,
 ): JsonObject => eventOf('read', entry, place, { ...(by !== undefined && { by }), through })
 
+/** Its subject is the node. It does not say what was asked, because a search can name a person. */
+export function readerEvent({ account, isPage }: Visitor, node: string, place: Place): JsonObject {
+  const login = account?.isPerson ? 'person' : account?.isJob ? 'job' : 'token'
+  const who = account && { by: account.name, role: account.role, login }
+  return eventOf('queried', node, place, { ...who, through: isPage ? 'page' : 'api' })
+}
+
 /** The id is random: others could record an event under one that they can foresee, and the ledger takes each id once. */
 function eventOf(
   step: keyof typeof SENSITIVE_TYPES,
@@ -47,7 +56,7 @@ function eventOf(
   return {
     specversion: '1.0',
     id: randomUUID(),
-    source: step === 'read' ? readSource(ledger) : markSource(ledger),
+    source: step === 'read' || step === 'queried' ? readSource(ledger) : markSource(ledger),
     type: SENSITIVE_TYPES[step],
     subject,
     time: formatInstant(nowMs),

@@ -1,6 +1,6 @@
 /**
- * Marks entries as sensitive, and records who gets a marked entry from this node. The answer waits until the record is on
- * the disk. It is one record for each reader, mark and hour, so that reloading a page does not fill the ledger.
+ * Marks entries as sensitive, and records who gets a marked entry from this node, or reads there at all. The answer waits
+ * until the record is on the disk.
  */
 
 import type { JsonObject } from '../../../src/json.ts'
@@ -9,17 +9,23 @@ import type { Kernel } from '../../kernel/kernel.ts'
 import { Projection, queryAll } from '../../kernel/projection.ts'
 import { type OnRead, ServiceError } from '../../kernel/service.ts'
 import type { OnShow } from '../../rpc/content.ts'
+import type { OnReader } from '../../rpc/readers.ts'
 import type { Visitor } from '../../rpc/roles.ts'
+import { HourlyRecords } from './hourly-records.ts'
 import { type Look, lookOf, type Mark, Marks } from './marks.ts'
-import { markedEvent, markSource, readEvent, readSource, unmarkedEvent } from './sensitive-event.ts'
+import {
+  markedEvent,
+  markSource,
+  readEvent,
+  readerEvent,
+  readSource,
+  unmarkedEvent,
+} from './sensitive-event.ts'
 
-const HOUR_MS = 3_600_000
 /** A mark of another node counts here within this time after this node has applied it. */
 const FRESH_MS = 1_000
 /** A mark is in the ledger within this time, unless the ledger stands still. */
 const RECORDED_MS = 10_000
-/** The outbox drops old events when it has twice as many. */
-const PENDING_MAX = 512
 const LOOKS_MAX = 100
 
 export class Sensitive {
@@ -28,14 +34,13 @@ export class Sensitive {
   readonly #projection: Projection
   /** When the marks were last read. */
   #readMs = Number.NEGATIVE_INFINITY
-  /** The records of this hour. */
-  readonly #noted = new Map<string, Promise<void>>()
-  #hour = 0
+  readonly #hourly: HourlyRecords
   /** The leaves of marked entries, by id. */
   readonly #indexes = new Map<string, number>()
 
   constructor(kernel: Kernel) {
     this.#kernel = kernel
+    this.#hourly = new HourlyRecords(kernel)
     const filter = { source: markSource(kernel.ledger) }
     this.#projection = new Projection(kernel, {
       filter,
@@ -98,23 +103,16 @@ export class Sensitive {
     await Promise.all(marked.map((id) => this.#note(id, byEntry.get(id)!, visitor)))
   }
 
-  #note(id: string, mark: Mark, { account, isPage }: Visitor): Promise<void> {
-    const hour = Math.floor(this.#kernel.clock.now() / HOUR_MS)
-    if (hour !== this.#hour) this.#noted.clear()
-    this.#hour = hour
+  #note(id: string, mark: Mark, { account, isPage }: Visitor): Promise<void> | undefined {
     const key = JSON.stringify([mark.entry, account?.name])
-    const known = this.#noted.get(key)
-    if (known) return known
-    const { outbox } = this.#kernel
-    if (outbox.size >= PENDING_MAX) {
-      const message =
-        'The entry is sensitive, and the ledger has not yet recorded the reads before this one. Retry in a moment.'
-      throw new ServiceError('unavailable', message)
-    }
-    const noted = outbox.record(readEvent(id, account?.name, isPage ? 'page' : 'api', this.#place))
-    this.#noted.set(key, noted)
-    noted.catch(() => this.#noted.delete(key))
-    return noted
+    return this.#hourly.note(key, () => readEvent(id, account?.name, isPage ? 'page' : 'api', this.#place))
+  }
+
+  /** A token, a person and a CI job of the same name are three readers. */
+  readonly onReader: OnReader = (visitor) => {
+    const { name, isPerson, isJob } = visitor.account ?? {}
+    const key = JSON.stringify([name, isPerson, isJob])
+    return this.#hourly.note(key, () => readerEvent(visitor, this.#kernel.name, this.#place))
   }
 
   get #place() {
