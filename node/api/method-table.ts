@@ -840,6 +840,8 @@ export interface Methods {
     readonly result: {
       /** 32 bytes in lower-case hex */
       readonly id?: string
+      /** Time of the last erasure, in ms since 1970 */
+      readonly erasedMs?: number
       readonly proof?: BundleFiles
       /** Membership changes since the policy, base64 */
       readonly updates?: string
@@ -853,10 +855,47 @@ export interface Methods {
       readonly entry?: JsonObject
       /** The event leaves of a signed group, in order. `entry` is then its signature leaf */
       readonly events?: Readonly<JsonObject[]>
+      /** A submitter's signature, instead of a token: FORMATS.md section 14 */
+      readonly signed?: {
+        readonly keyid: string
+        readonly time: string
+        readonly sig: string
+      }
     }
     readonly result: {
       /** Keys of persons who have since been erased, which are not stored */
       readonly erased: string[]
+    }
+  }
+  /** Gets or creates the salts of people's pseudonyms, in sources that the caller may submit to. */
+  readonly 'vault.salts': {
+    readonly params: {
+      readonly people: {
+        readonly subject: string
+        readonly source: string
+      }[]
+      /** A submitter's signature, instead of a token: FORMATS.md section 14 */
+      readonly signed?: {
+        readonly keyid: string
+        readonly time: string
+        readonly sig: string
+      }
+    }
+    readonly result: {
+      readonly salts: string[]
+    }
+  }
+  /** Gets the salts of a person's pseudonyms, encrypted for the current readers. */
+  readonly 'vault.pseudonyms': {
+    readonly params: {
+      readonly subject: string
+    }
+    readonly result: {
+      /** Padded with salts of zeros: FORMATS.md section 14 */
+      readonly salts: {
+        readonly reader: string
+        readonly wrapped: string
+      }[][]
     }
   }
   /** Gets keys of encrypted fields, encrypted for their readers. */
@@ -888,6 +927,18 @@ export interface Methods {
       readonly keys: string[]
       /** By key, the time in its record. With the result of `vault.get`, it proves whose key it is */
       readonly times: Readonly<Record<string, string>>
+      /** The same for the keys of pseudonymous events, which `times` lacks */
+      readonly salted: Readonly<
+        Record<
+          string,
+          {
+            readonly time: string
+            readonly source: string
+            /** 32 bytes in lower-case hex */
+            readonly salt: string
+          }
+        >
+      >
     }
   }
   /** Reports which nodes have destroyed the keys of an erasure, and which have not. */
@@ -1232,6 +1283,8 @@ export const IDEMPOTENT: ReadonlySet<keyof Methods> = new Set([
   'entry.complete',
   'epoch.close',
   'vault.rules',
+  'vault.salts',
+  'vault.pseudonyms',
   'rpc.discover',
 ])
 

@@ -35,6 +35,7 @@ import { STEP_TEXTS, upgradeFolder } from '../folder/upgrade.ts'
 import { Followers } from '../kernel/followers.ts'
 import { OpeningKernel } from '../kernel/kernel.ts'
 import { Outbox } from '../kernel/outbox.ts'
+import { sealingIntake } from '../kernel/sealing-intake.ts'
 import type { Accusation } from '../ledger/evidence/evidence.ts'
 import { LedgerNode } from '../ledger/node.ts'
 import { Scrubber } from '../ledger/scrub/scrubber.ts'
@@ -417,6 +418,7 @@ async function startOnce(
       })
     const server = await createServer({
       service: node,
+      intake: sealingIntake(kernel),
       methods: [
         ...tokenMethods(tokenFile, { clock: systemClock, logger }, (sha256) => isRevoked(kernel, sha256)),
         reloadMethod(reload),

@@ -11,7 +11,7 @@ import { isCdEventType, withCdEvent } from '../capture/cdevents.ts'
 import { type CallContext, contextOfCall } from '../capture/context/call-context.ts'
 import { aboutCommit, type PipelineContext } from '../capture/context/pipeline-context.ts'
 import { expand, type Phase } from '../capture/shorthand.ts'
-import { checkEvent, completeEvent } from '../client/complete-event.ts'
+import { checkEvent, completeEvent, SUBJECT_BY_RULE } from '../client/complete-event.ts'
 import { inFile, readInput, readTextInput } from '../platform/files.ts'
 import { editedText, isUnfinished, parseJsonText } from '../platform/json-fault.ts'
 import { OperationError } from '../platform/operation-error.ts'
@@ -29,6 +29,7 @@ export interface EventOptions {
   readonly type?: string
   readonly source?: string
   readonly subject?: string
+  readonly sealRules?: string
   /** `@file`, `-` for standard input, or the JSON itself. */
   readonly data?: string
   readonly id?: string
@@ -88,7 +89,7 @@ function eventOf(
     ...options,
     type: options.type ?? short.type ?? file?.type,
     source: options.source ?? context.source,
-    subject: options.subject ?? context.subject ?? short.subject ?? file?.name,
+    subject: options.subject ?? context.subject ?? short.subject ?? file?.name ?? subjectByRule(options),
   }
   if (named.type === undefined)
     throw new OperationError(
@@ -113,6 +114,10 @@ function eventOf(
   const { headcommit, attributes } = context
   const head = headcommit !== undefined && options.id === undefined && { headcommit }
   return fillIn({ ...event, ...head }, attributes)
+}
+
+function subjectByRule({ sealRules }: EventOptions): string | undefined {
+  return sealRules ? SUBJECT_BY_RULE : undefined
 }
 
 /** Loads the readers of reports only here: most events need none. */
@@ -147,7 +152,10 @@ async function readBatch(
     try {
       const given = object(item, 'It')
       const time = typeof given.time === 'string' && { time: timeOf(given.time) }
-      const event = completeEvent({ ...given, ...time }, { source, subject, ...options })
+      const event = completeEvent(
+        { ...given, ...time },
+        { source, subject: subject ?? subjectByRule(options), ...options },
+      )
       checkEvent(event)
       // The trace leads to the other events of the pipeline run, which have the rest of the context.
       const traced = traceparent === undefined ? event : fillIn(event, { traceparent })

@@ -6,6 +6,9 @@ import { checkUnfilled } from '../../src/ledger/filled-in.ts'
 
 type Attributes = { readonly [name in 'id' | 'source' | 'type' | 'subject' | 'time']?: string | undefined }
 
+/** Stands for a missing subject until the rules for encryption have replaced it with a pseudonym, or refused the event. */
+export const SUBJECT_BY_RULE = '(the pseudonym)'
+
 /** Adds missing attributes. The id is generated here, once, so that a retry sends the same event. */
 export function completeEvent(sent: JsonObject, defaults: Attributes, data?: Json): JsonObject {
   const event = withoutUnset(sent)

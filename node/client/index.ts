@@ -6,6 +6,7 @@ export {
   type AuditRecord,
   type Flushed,
   type FlushOptions,
+  type GivenEvent,
   type LedgerWriter,
   type NewEvent,
   type Receipt,

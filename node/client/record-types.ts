@@ -62,6 +62,11 @@ export interface AuditRecord {
   readonly [field: string]: unknown
 }
 
+/** An event needs no `subject` if one of the `sealRules` gives it a pseudonym. */
+export type GivenEvent =
+  | NewEvent
+  | (Partial<NewEvent> & Pick<NewEvent, 'source' | 'type'> & { readonly data: object })
+
 export interface FlushOptions extends CallOptions {
   /** The time limit, including retries. The default is 30,000. */
   readonly timeoutMs?: number | undefined
@@ -117,7 +122,7 @@ export interface LedgerWriter {
    * anything is sent, RpcError if the ledger refuses it, and UnconfirmedError if no node confirms it in time.
    */
   record<Wait extends Stage = 'final'>(
-    event: NewEvent,
+    event: GivenEvent,
     options?: RecordOptions<Wait>,
   ): Promise<ReceiptAt<Wait>>
   /**
@@ -125,7 +130,7 @@ export interface LedgerWriter {
    * refuses some, it still records the others, and `facts.events` of the error names the refused ones.
    */
   record<Wait extends Stage = 'final'>(
-    events: readonly NewEvent[],
+    events: readonly GivenEvent[],
     options?: RecordOptions<Wait>,
   ): Promise<ReceiptAt<Wait>[]>
   /** Sends what waits in the spool, and resolves when it is ordered. Throws the reason if it cannot. */

@@ -13,7 +13,7 @@ import { OperationError } from '../platform/operation-error.ts'
 import { keptIn, sentence } from '../platform/text.ts'
 import { Spool, type SpoolQueue } from '../spool/spool.ts'
 import { checkArguments, SIGNAL, TIMEOUT } from './arguments.ts'
-import { checkEvent, completeEvent } from './complete-event.ts'
+import { checkEvent, completeEvent, SUBJECT_BY_RULE } from './complete-event.ts'
 import { type EventResult, nameOf } from './content.ts'
 import { countIn, flushSpool } from './flush-spool.ts'
 import { JoinedCalls } from './joined-calls.ts'
@@ -21,7 +21,7 @@ import { notify } from './notice.ts'
 import {
   type Flushed,
   type FlushOptions,
-  type NewEvent,
+  type GivenEvent,
   type Receipt,
   type RecordingOptions,
   type RecordOptions,
@@ -38,6 +38,12 @@ const TIMEOUT_MS = 30_000
 const EVENT_BYTES_MAX = BATCH_PAYLOAD_BYTES_MAX - FILLED_IN_BYTES
 
 const EVENT = having({ source: STRING, type: STRING, subject: STRING, id: optional(STRING) })
+const EVENT_UNDER_RULES = having({
+  source: STRING,
+  type: STRING,
+  subject: optional(STRING),
+  id: optional(STRING),
+})
 const FLUSH_OPTIONS = { signal: SIGNAL, timeoutMs: TIMEOUT }
 const RECORD_OPTIONS = {
   ...FLUSH_OPTIONS,
@@ -65,13 +71,19 @@ export class Writer {
   }
 
   async record(
-    given: NewEvent | readonly NewEvent[],
+    given: GivenEvent | readonly GivenEvent[],
     options: RecordOptions = {},
   ): Promise<Receipt | Receipt[]> {
-    checkArguments('record', [given, options], { event: oneOrMany(EVENT), options: only(RECORD_OPTIONS) })
+    const subject = this.#options.sealRules === undefined ? undefined : SUBJECT_BY_RULE
+    checkArguments('record', [given, options], {
+      event: oneOrMany(subject ? EVENT_UNDER_RULES : EVENT),
+      options: only(RECORD_OPTIONS),
+    })
     this.#checkCredential('record')
     const isList = Array.isArray(given)
-    const events = [given].flat().map((event, i) => wholeEvent(event, isList ? `event[${i}]` : 'event'))
+    const events = [given]
+      .flat()
+      .map((event, i) => wholeEvent(event, isList ? `event[${i}]` : 'event', subject))
     if (events.length === 0) return []
 
     const { wait = 'final', timeoutMs = TIMEOUT_MS } = options
@@ -136,7 +148,7 @@ export class Writer {
 }
 
 /** A valid CloudEvent that shares nothing with the caller's object. Throws FormatError. */
-function wholeEvent(given: NewEvent, name: string): JsonObject {
+function wholeEvent(given: GivenEvent, name: string, subject: string | undefined): JsonObject {
   try {
     const text = JSON.stringify(given, refuseLossy)
     const bytes = utf8(text).length
@@ -144,7 +156,7 @@ function wholeEvent(given: NewEvent, name: string): JsonObject {
       const message = `It has ${bytes} bytes, and may have ${EVENT_BYTES_MAX}. Record large files by its SHA-256.`
       throw new FormatError('too-large', message, { bytes })
     }
-    const event = completeEvent(object(parseExactJson(text, EVENT_BYTES_MAX), 'It'), {})
+    const event = completeEvent(object(parseExactJson(text, EVENT_BYTES_MAX), 'It'), { subject })
     checkUnstamped(event)
     checkEvent(event)
     return event

@@ -17,7 +17,7 @@ import { askGroupSupport } from './group-support.ts'
 import { type SecretOptions, withoutSecrets } from './redact-contents.ts'
 import type { LedgerFacts } from './replies.ts'
 import type { Target } from './rpc.ts'
-import type { ReadersCache, SealOptions } from './seal-contents.ts'
+import type { SealCache, SealOptions } from './seal-contents.ts'
 import type { TrustedPolicy } from './session.ts'
 import { type Spooled, Spooler, type SpoolSettings } from './spooler.ts'
 import { type SubmitPolicy, Submitter } from './submitter.ts'
@@ -62,7 +62,7 @@ const VERSION_MS_MAX = 2_000
 export class Recorder {
   readonly #settings: RecorderSettings
   readonly #spooler: Spooler
-  readonly #readers: ReadersCache = {}
+  readonly #sealCache: SealCache = {}
   /** The name of the ledger, for calls without a spool. */
   #ledger: string | undefined
   /** Never false, because a ledger can be upgraded at any time. */
@@ -124,7 +124,7 @@ export class Recorder {
   async #send({ contents, hasGroups, call, startMs }: Plan<EventContent>): Promise<Result[]> {
     const { signer, policy } = this.#settings
     const { target, wait, limitMs } = call
-    const prepared = await this.#prepare(contents, call)
+    const prepared = await this.#prepare(contents, call, hasGroups)
     const submitter = new Submitter({
       target,
       policy,
@@ -139,7 +139,7 @@ export class Recorder {
   async #keepAndSend({ contents, hasGroups, call, startMs }: Plan<Content>, spool: Spool): Promise<Spooled> {
     const { target, wait, limitMs, onKept } = call
     const kept = await this.#spooler.keep(
-      await this.#prepare(contents, call, spool),
+      await this.#prepare(contents, call, hasGroups, spool),
       spool,
       target,
       hasGroups,
@@ -154,9 +154,10 @@ export class Recorder {
   async #prepare<T extends Content>(
     contents: readonly T[],
     call: RecorderCall,
+    hasGroups: boolean | undefined,
     spool?: Spool,
   ): Promise<readonly T[]> {
-    const { secretEnv, trusted } = this.#settings
+    const { secretEnv, trusted, signer } = this.#settings
     const { target, seal, dataSubject, sealRules, limitMs } = call
     target.signal?.throwIfAborted()
     const clean = await withoutSecrets(contents, { ...target, secretEnv })
@@ -165,7 +166,16 @@ export class Recorder {
     const { withSealedFields } = await import('./seal-contents.ts')
     const ledger = this.#ledger ?? (await spool?.ledgerAt(target.rpc))
     const timeoutMs = READERS_SHARE * limitMs
-    const place = { target, ledger, trusted, spool: spool?.dir, cache: this.#readers, timeoutMs }
+    const place = {
+      target,
+      signer,
+      ledger,
+      hasGroups,
+      trusted,
+      spool: spool?.dir,
+      cache: this.#sealCache,
+      timeoutMs,
+    }
     const sealed = await withSealedFields(clean, call, place)
     // So that the entry is signed before it is kept: the vault takes keys only with an entry or a token.
     if (ledger === undefined && sealed.ledger !== undefined)

@@ -1,13 +1,19 @@
 /**
- * Which values of which events are sealed on this machine, so that no pipeline step needs to think of it. The rules are a
- * file, such as
+ * Which values of which events are sealed by a client or a node, so that no sender needs to think of it. The rules are a
+ * list, such as
  *
  *     [{ "source": "//shop*", "type": "shop.order.*", "seal": ["data.email"], "dataSubject": "data.customer" }]
  */
+import { resolve } from 'node:path'
+import { FormatError } from '../../src/errors.ts'
 import { SpelledNumber } from '../../src/exact-json.ts'
-import { array, fields, type Json, type JsonObject, text } from '../../src/json.ts'
-import { matches } from '../../src/ledger/pattern.ts'
-import { valueAt } from '../../src/ledger/sealed.ts'
+import { array, fields, isObject, isText, type Json, type JsonObject, text } from '../../src/json.ts'
+import { clearCopies, type SealPlan } from '../../src/ledger/clear-copies.ts'
+import { matches, overlap } from '../../src/ledger/pattern.ts'
+import { isPseudonym } from '../../src/ledger/pseudonym.ts'
+import { isSealed, sealedFields, valueAt } from '../../src/ledger/sealed.ts'
+import { ATTRIBUTE_BYTES_MAX, ENTRY_BYTES_MAX } from '../../src/limits.ts'
+import { inFile, readJsonInput } from '../platform/files.ts'
 import { OperationError } from '../platform/operation-error.ts'
 import { resemblingFields, sameFields } from './similar-fields.ts'
 
@@ -23,24 +29,37 @@ export interface SealRule {
   readonly seal: readonly string[]
   /** JSON Pointer to the name of the person. */
   readonly dataSubject: string
+  /** The subject becomes the person's pseudonym, and the name is sealed, too. */
+  readonly pseudonym?: true
 }
 
-/** What is sealed in an event, and whose data it is. */
-export interface SealPlan {
-  readonly pointers: readonly string[]
-  readonly dataSubject: string
+/** @param setting the rules, or the path of their file from `dir` */
+export async function loadSealRules(dir: string, setting: Json | undefined): Promise<readonly SealRule[]> {
+  if (setting === undefined) return []
+  return typeof setting === 'string' ? readSealRulesFile(resolve(dir, setting)) : readSealRules(setting)
+}
+
+export async function readSealRulesFile(path: string): Promise<readonly SealRule[]> {
+  const json = await readJsonInput(path, ENTRY_BYTES_MAX)
+  return inFile(path, () => readSealRules(json))
 }
 
 /** Throws FormatError. */
 export function readSealRules(json: Json): readonly SealRule[] {
   return array(json, 'The rules', 1, RULES_MAX).map((rule) => {
-    const found = fields(rule, 'A rule', ['seal', 'dataSubject'], ['source', 'type'])
+    const found = fields(rule, 'A rule', ['dataSubject'], ['seal', 'source', 'type', 'pseudonym'])
+    const { seal = [], pseudonym = false } = found
+    if (typeof pseudonym !== 'boolean')
+      throw new FormatError('bad-field', '"pseudonym" must be true or false.')
     const textOf = (name: string) => text(found[name], `"${name}"`, TEXT_CHARS_MAX)
     return {
       source: found.source === undefined ? '*' : textOf('source'),
       type: found.type === undefined ? '*' : textOf('type'),
-      seal: array(found.seal, '"seal"', 1, PLACES_MAX).map((place) => placeOf(place, 'A path in "seal"')),
+      seal: array(seal, '"seal"', pseudonym ? 0 : 1, PLACES_MAX).map((place) =>
+        placeOf(place, 'A path in "seal"'),
+      ),
       dataSubject: placeOf(found.dataSubject, '"dataSubject"'),
+      ...(pseudonym && { pseudonym }),
     }
   })
 }
@@ -52,41 +71,95 @@ function placeOf(json: Json | undefined, what: string): string {
   return pointer
 }
 
-/**
- * What the first rule that fits demands. Undefined if there is nothing to seal. Clear text cannot be taken back, so what nearly
- * matches is sealed, too.
- */
-export function planFor(event: JsonObject, rules: readonly SealRule[]): SealPlan | undefined {
+/** Whether a rule can match an event from a source with this pattern. */
+export function sealsSource(rules: readonly SealRule[], pattern: string): boolean {
+  return rules.some(({ source }) => overlap(source.toLowerCase(), pattern.toLowerCase()))
+}
+
+/** The first rule that matches. */
+export function ruleFor(event: JsonObject, rules: readonly SealRule[]): SealRule | undefined {
   const ruleBy = (spell: (text: string) => string) =>
     rules.find(
       ({ source, type }) =>
         matches(spell(source), spell(String(event.source))) &&
         matches(spell(type), spell(String(event.type))),
     )
-  const rule = ruleBy((text) => text) ?? ruleBy((text) => text.toLowerCase())
+  return ruleBy((text) => text) ?? ruleBy((text) => text.toLowerCase())
+}
+
+/**
+ * What the first matching rule demands. Undefined if there is nothing to seal. Throws a QatError, which quotes no value, if the
+ * rule does not fit the event.
+ */
+export function planFor(event: JsonObject, rules: readonly SealRule[]): SealPlan | undefined {
+  const rule = ruleFor(event, rules)
   if (!rule) return undefined
-  const [personAt = rule.dataSubject] = placesOf(event, rule.dataSubject)
-  const dataSubject = nameOf(valueAt(event, personAt))
-  const pointers = outermost(
-    rule.seal.flatMap((pointer) => {
-      const places = placesOf(event, pointer)
-      // A `name` in another place may be that of a product, so it counts only in an event about a person.
-      if (places.length > 0 || dataSubject === undefined) return places
-      return resemblingFields(event.data, pointer).filter((other) => other !== personAt)
-    }),
-  )
-  if (pointers.length === 0) return undefined
-  if (dataSubject !== undefined) return { pointers, dataSubject }
+  const { pointers, dataSubject } = fieldsFor(event, rule)
+  const { pseudonym } = rule
+  if (pointers.length === 0) {
+    const isDone = !pseudonym || (isPseudonym(event.subject) && sealedFields(event).length > 0)
+    if (isDone) return undefined
+  }
+  if (dataSubject !== undefined)
+    return withoutCopies(event, { pointers, dataSubject, ...(pseudonym && { pseudonym }) })
   const message =
-    `Nothing was recorded: a rule encrypts ${pointers.join(', ')} of this event, but ` +
-    `${rule.dataSubject} in its data does not name the person.`
+    `A rule encrypts fields of this event, but ${dotted(rule.dataSubject)} does not name the person. ` +
+    'Give the id there as a number or a line of text, or limit the rule by "source" and "type".'
   throw new OperationError('usage', message)
 }
 
-/** The pointers, and the other spellings of their fields that the event has. */
-export function withOtherSpellings(event: JsonObject, pointers: readonly string[]): string[] {
-  return outermost([...pointers, ...pointers.flatMap((pointer) => sameFields(event.data, pointer))])
+/** As `planFor`. A node also gets events whose fields no rule can reach, and those that it has replaced before. */
+export function nodePlanFor(event: JsonObject, rules: readonly SealRule[]): SealPlan | undefined {
+  const { data, data_base64: bytes } = event
+  if (isObject(data) && isSealed(data.original) && Object.keys(data).sort().join() === 'original,unfit')
+    return undefined
+  if ((typeof data !== 'string' && typeof bytes !== 'string') || !ruleFor(event, rules))
+    return planFor(event, rules)
+  const message =
+    'A rule encrypts fields of this event, but its data is text or base64. Send it as a JSON object.'
+  throw new FormatError('bad-event', message)
 }
+
+/** The plan for fields that the caller has named. It includes their other spellings. Throws FormatError. */
+export function planOfFields(event: JsonObject, named: readonly string[], dataSubject: string): SealPlan {
+  const pointers = outermost([...named, ...named.flatMap((pointer) => sameFields(event.data, pointer))])
+  return withoutCopies(event, { pointers, dataSubject })
+}
+
+/** The clear fields that a rule means. Clear text cannot be taken back, so what nearly matches counts, too. */
+export function fieldsFor(
+  event: JsonObject,
+  rule: SealRule,
+): { readonly pointers: readonly string[]; readonly dataSubject: string | undefined } {
+  const names = placesOf(event, rule.dataSubject)
+  const [personAt = rule.dataSubject] = names
+  const dataSubject = nameOf(valueAt(event, personAt))
+  const values = rule.seal.flatMap((pointer) => {
+    const places = placesOf(event, pointer)
+    // A `name` in another place may be that of a product, so it counts only in an event about a person.
+    if (places.length > 0 || dataSubject === undefined) return places
+    return resemblingFields(event.data, pointer).filter((other) => other !== personAt)
+  })
+  const all = outermost(rule.pseudonym ? [...values, ...names] : values)
+  return { pointers: all.filter((pointer) => !isSealed(valueAt(event, pointer))), dataSubject }
+}
+
+/** With a pseudonym, other fields of the data that repeat a value are sealed, too. Any other copy is an error. */
+function withoutCopies(event: JsonObject, plan: SealPlan): SealPlan {
+  const copies = clearCopies(event, plan)
+  if (copies.length === 0) return plan
+  const place = copies.find(({ pointer }) => !(plan.pseudonym && pointer))?.attribute
+  if (place === undefined)
+    return { ...plan, pointers: outermost([...plan.pointers, ...copies.map(({ pointer }) => pointer!)]) }
+  const message =
+    `A value to be encrypted also appears in "${place}" of the event, where it could never be erased. ` +
+    (place === 'subject'
+      ? 'Leave it out there, or use a rule with "pseudonym".'
+      : `Leave it out there${place === 'data' ? ', or encrypt it there, too' : ''}.`)
+  throw new FormatError('bad-event', message, { place })
+}
+
+const dotted = (pointer: string): string => `data${pointer.replaceAll('/', '.')}`
 
 /** The place itself comes first, if the event has it. */
 function placesOf(event: JsonObject, pointer: string): string[] {
@@ -94,15 +167,18 @@ function placesOf(event: JsonObject, pointer: string): string[] {
 }
 
 function nameOf(person: Json | undefined): string | undefined {
-  if (typeof person === 'number' || person instanceof SpelledNumber) return JSON.stringify(person)
-  return typeof person === 'string' && person !== '' ? person : undefined
+  const name = typeof person === 'number' || person instanceof SpelledNumber ? JSON.stringify(person) : person
+  return typeof name === 'string' && isText(name, ATTRIBUTE_BYTES_MAX) ? name : undefined
 }
 
 /** Without repeats, and without what is sealed as a part of another value. */
 function outermost(pointers: readonly string[]): string[] {
   const all = new Set(pointers)
-  const isWithin = (pointer: string) =>
-    [...pointer.matchAll(/\//g)].some(({ index }) => all.has(pointer.slice(0, index)))
+  const isWithin = (pointer: string) => {
+    for (let at = pointer.indexOf('/'); at >= 0; at = pointer.indexOf('/', at + 1))
+      if (all.has(pointer.slice(0, at))) return true
+    return false
+  }
   return [...all].filter((pointer) => !isWithin(pointer))
 }
 

@@ -1,6 +1,10 @@
 /** Finds the fields of an event that a sealing rule means although it spells them differently. */
-import { SpelledNumber } from '../../src/exact-json.ts'
+
 import { isObject, type Json } from '../../src/json.ts'
+import { escaped, isSealed } from '../../src/ledger/sealed.ts'
+import { BoundedMap } from '../platform/bounded-map.ts'
+
+const CACHED_CHARS_MAX = 64
 
 interface Field {
   /** JSON Pointer into the data. */
@@ -15,18 +19,22 @@ interface Field {
 export function sameFields(data: Json | undefined, pointer: string): string[] {
   const wanted = namesIn(pointer).map(plain).join('')
   if (wanted === '') return []
-  return pointersOf(data, ({ path, pathWithIndexes }) => path === wanted || pathWithIndexes === wanted)
+  return pointersOf(
+    data,
+    ({ path, pathWithIndexes }) => path === wanted || pathWithIndexes === wanted,
+    ({ path, pathWithIndexes }) => wanted.startsWith(path) || wanted.startsWith(pathWithIndexes),
+  )
 }
 
 /** The fields anywhere whose names contain the last name of `pointer`, as `contact.emailAddress` does `email`. */
 export function resemblingFields(data: Json | undefined, pointer: string): string[] {
   const last = namesIn(pointer).at(-1) ?? ''
   if (!/\p{L}/u.test(last)) return []
-  const wanted = ` ${wordsOf(last).join(' ')} `
-  return pointersOf(
-    data,
-    ({ name }) => plain(name) === plain(last) || ` ${wordsOf(name).join(' ')} `.includes(wanted),
-  )
+  const wanted = spellingOf(last)
+  return pointersOf(data, ({ name }) => {
+    const { joined, spaced } = spellingOf(name)
+    return joined === wanted.joined || spaced.includes(wanted.spaced)
+  })
 }
 
 function namesIn(pointer: string): string[] {
@@ -41,24 +49,50 @@ function wordsOf(name: string): string[] {
   return (spaced.toLowerCase().match(/[\p{L}\p{M}\p{N}]+/gu) ?? []).map(singular)
 }
 
+/** The words of a name. */
+interface Spelling {
+  readonly joined: string
+  readonly spaced: string
+}
+
+/** The events of a source have the same few names. */
+const spellings = new BoundedMap<string, Spelling>(1_024)
+
+function spellingOf(name: string): Spelling {
+  const known = spellings.get(name)
+  if (known) return known
+  const words = wordsOf(name)
+  const spelling = { joined: words.join(''), spaced: ` ${words.join(' ')} ` }
+  if (name.length <= CACHED_CHARS_MAX) spellings.set(name, spelling)
+  return spelling
+}
+
 function plain(name: string): string {
-  return wordsOf(name).join('')
+  return spellingOf(name).joined
 }
 
 /** The outermost fields that fit. */
-function pointersOf(data: Json | undefined, fits: (field: Field) => boolean): string[] {
-  const within = (value: Json | undefined, outer: Field): string[] => {
+function pointersOf(
+  data: Json | undefined,
+  fits: (field: Field) => boolean,
+  mayContain: (field: Field) => boolean = () => true,
+): string[] {
+  const pointers: string[] = []
+  const visit = (value: Json | undefined, outer: Field): void => {
     const isList = Array.isArray(value)
-    if (!isList && (!isObject(value) || value instanceof SpelledNumber)) return []
-    return Object.entries(value as object).flatMap(([name, child]: [string, Json]) => {
+    if ((!isList && !isObject(value)) || isSealed(value) || !mayContain(outer)) return
+    for (const [name, child] of Object.entries(value)) {
+      const step = plain(name)
       const field = {
-        pointer: `${outer.pointer}/${name.replaceAll('~', '~0').replaceAll('/', '~1')}`,
+        pointer: `${outer.pointer}/${escaped(name)}`,
         name,
-        path: outer.path + (isList ? '' : plain(name)),
-        pathWithIndexes: outer.pathWithIndexes + plain(name),
+        path: outer.path + (isList ? '' : step),
+        pathWithIndexes: outer.pathWithIndexes + step,
       }
-      return fits(field) ? [field.pointer] : within(child, field)
-    })
+      if (fits(field)) pointers.push(field.pointer)
+      else visit(child, field)
+    }
   }
-  return within(data, { pointer: '', name: '', path: '', pathWithIndexes: '' })
+  visit(data, { pointer: '', name: '', path: '', pathWithIndexes: '' })
+  return pointers
 }

@@ -1,7 +1,9 @@
 /** Hands events that the node has read elsewhere to the ledger until it has them, and finds what it has of them. */
+
 import { createHash } from 'node:crypto'
 import { errorCode, errorMessage, FormatError, QatError } from '../../src/errors.ts'
 import { isObject, type JsonObject } from '../../src/json.ts'
+import { withoutCiphertexts } from '../../src/ledger/sealed-repeats.ts'
 import { eventsIn } from '../api/own-event.ts'
 import { reporterOf } from '../api/reporter.ts'
 import { type Answer, type Decision, type WritePolicy, writeAll } from '../api/write-loop.ts'
@@ -18,7 +20,7 @@ export interface ToRecord {
   readonly raw?: { readonly text: string; readonly dataSubject: string }
 }
 
-export interface RecorderPorts extends Pick<Kernel, 'clock' | 'logger' | 'sealRaw'> {
+export interface RecorderPorts extends Pick<Kernel, 'clock' | 'logger' | 'sealRaw' | 'sealEvents'> {
   readonly intake: Pick<Kernel['intake'], 'submitEvents' | 'checkEvents'>
   readonly reader: Pick<Kernel['reader'], 'entry'>
 }
@@ -68,6 +70,8 @@ export class EventRecorder {
   readonly #logger: Logger
   readonly #principal: Principal
   readonly #lanes = Array.from({ length: LANES }, () => new SerialQueue())
+  /** What the node's rules have made of an event. Nothing else of it may be logged or hashed. */
+  readonly #sealed = new WeakMap<ToRecord, JsonObject>()
   #next = 0
 
   /** @param principal what this recorder may record. The node signs for itself */
@@ -111,9 +115,10 @@ export class EventRecorder {
     }
   }
 
-  /** Holds back the events whose raw records cannot be sealed now. */
+  /** Holds back the events that cannot be sealed now. */
   async #submit(found: readonly ToRecord[]): Promise<Answer[]> {
     const sender = { name: this.#principal.name, known: true, isUnordered: true }
+    if (!(await this.#applyRules(found))) return []
     const sealed = await Promise.all(found.map((each) => this.#seal(each)))
     const events = sealed.filter((event) => event !== undefined)
     if (events.length === 0) return []
@@ -123,9 +128,25 @@ export class EventRecorder {
     return sealed.map((event) => event && answers[next++])
   }
 
+  /** False if the keys cannot be kept now. */
+  async #applyRules(found: readonly ToRecord[]): Promise<boolean> {
+    try {
+      const results = await this.#kernel.sealEvents(found.map(({ event }) => event))
+      for (const [i, { event, isSealed }] of results.entries())
+        if (isSealed) this.#sealed.set(found[i]!, event)
+      return true
+    } catch (error) {
+      const facts = { from: this.#principal.name, code: errorCode(error), error: errorMessage(error) }
+      this.#logger.warn(facts, 'events are waiting because their fields cannot be encrypted')
+      return false
+    }
+  }
+
   /** The event with its raw record, under its final id, which the seal covers. Undefined if it cannot be sealed now. */
-  async #seal({ event, raw }: ToRecord): Promise<JsonObject | undefined> {
-    if (!raw) return event
+  async #seal(found: ToRecord): Promise<JsonObject | undefined> {
+    const { event, raw } = found
+    // A raw record needs its digest, with which anybody could test a guess of the encrypted fields.
+    if (!raw || this.#sealed.has(found)) return this.#sealed.get(found) ?? event
     try {
       return await this.#kernel.sealRaw(event, raw.text, raw.dataSubject)
     } catch (error) {
@@ -158,11 +179,12 @@ export class EventRecorder {
   /** An event with other content gets an id that is derived from that content. */
   async #keepBoth(found: ToRecord, error: unknown): Promise<Decision<ToRecord>> {
     const { event } = found
-    const recorded = await this.#recorded(error, event)
+    const sealed = this.#sealed.get(found)
+    const recorded = await this.#recorded(error, sealed ?? event)
     // Another node may have recorded it just now.
     if (!recorded) return 'retry'
     const sha256 = recorded.isForeign ? undefined : recorded.data.sha256
-    const suffix = `/${shortHash(JSON.stringify(event.data))}`
+    const suffix = `/${shortHash(JSON.stringify(sealed ? withoutCiphertexts(sealed) : event.data))}`
     // Another release may have kept other fields of the same record.
     const isSame = sha256 !== undefined && isObject(event.data) && event.data.sha256 === sha256
     if (isSame || String(event.id).endsWith(suffix)) return 'accept'
@@ -170,7 +192,9 @@ export class EventRecorder {
       this.#facts(found, error),
       'the ledger already has this event with different content, and records both',
     )
-    return { replaceWith: { ...found, event: { ...event, id: event.id + suffix } } }
+    // The suffix of a sealed event covers its id instead of its values, so each further conflict leads to another one.
+    const id = sealed ? String(event.id).replace(/\/[0-9a-f]{16}$/, '') : event.id
+    return { replaceWith: { ...found, event: { ...event, id: id + suffix } } }
   }
 
   /** Leaves out the part of an event that the ledger refuses. */
@@ -196,7 +220,8 @@ export class EventRecorder {
     return 'retry'
   }
 
-  #facts({ event }: ToRecord, error: unknown) {
+  #facts(found: ToRecord, error: unknown) {
+    const event = this.#sealed.get(found) ?? found.event
     return { from: this.#principal.name, code: errorCode(error), error: errorMessage(error), event: event.id }
   }
 

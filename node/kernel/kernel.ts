@@ -14,6 +14,8 @@ import { join } from 'node:path'
 import type { Signer } from '../../src/crypto/suite.ts'
 import { invariant } from '../../src/errors.ts'
 import type { Json, JsonObject } from '../../src/json.ts'
+import type { SealedEvent } from '../client/seal-events.ts'
+import type { SealRule } from '../client/seal-rules.ts'
 import type { LinkKeys } from '../links/encrypter.ts'
 import type { LinkSession } from '../links/session.ts'
 import type { Clock } from '../platform/clock.ts'
@@ -28,9 +30,9 @@ import type { Intake, LedgerService, Pruner, Reader } from './service.ts'
 import type { StepListener } from './steps.ts'
 import type { OutsideWitnesses } from './witnesses.ts'
 
-export type { Kv }
+export type { Kv, SealedEvent }
 
-export interface Kernel {
+export interface Kernel extends Sealer {
   /** Name of the node, and of the ledger. */
   readonly name: string
   readonly ledger: string
@@ -67,9 +69,8 @@ export interface Kernel {
     /** Returns the open links. */
     sessions(): LinkSession[]
   }
-  /** See SealRaw. The vault provides it by `sealRawBy`. */
-  readonly sealRaw: SealRaw
-  sealRawBy(seal: SealRaw): void
+  /** Sets who encrypts for this node. */
+  sealBy(sealer: Sealer): void
   /** Sets the outside witnesses that cosign the node's certificates. Call it before the node is open. */
   witnessBy(witnesses: OutsideWitnesses): void
   /** Sets who is told about the steps of entries on this node. Call it before the node is open. */
@@ -109,6 +110,15 @@ export type AskPeer = (
  */
 export type SealRaw = (event: JsonObject, raw: string, dataSubject: string) => Promise<JsonObject>
 
+/** Field encryption, which the vault provides. */
+export interface Sealer {
+  readonly sealRaw: SealRaw
+  /** Applies the node's rules. Rejects with `unavailable` if too few nodes keep the keys now. */
+  readonly sealEvents: (events: readonly JsonObject[]) => Promise<readonly SealedEvent[]>
+  /** The rules in force. No digest of the clear text of a matching event may be recorded. */
+  readonly sealRules: () => readonly SealRule[]
+}
+
 export type KernelBase = Pick<
   Kernel,
   'name' | 'ledger' | 'dir' | 'clock' | 'logger' | 'meters' | 'outbox' | 'openSigner'
@@ -132,7 +142,7 @@ export class OpeningKernel implements Kernel {
   sources: readonly CallSource[] = []
   witnesses: OutsideWitnesses | undefined
   steps: StepListener | undefined
-  #sealRaw: SealRaw | undefined
+  #sealer: Sealer | undefined
   #service: OpenNode | undefined
   #sessions: () => LinkSession[] = () => []
   #askPeer: AskPeer | undefined
@@ -238,12 +248,17 @@ export class OpeningKernel implements Kernel {
   }
 
   readonly sealRaw: SealRaw = (...record) => {
-    invariant(this.#sealRaw, 'This node has no erasure key store.')
-    return this.#sealRaw(...record)
+    invariant(this.#sealer, 'This node has no erasure key store.')
+    return this.#sealer.sealRaw(...record)
   }
 
-  sealRawBy(seal: SealRaw): void {
-    this.#sealRaw = seal
+  readonly sealEvents: Sealer['sealEvents'] = async (events) =>
+    this.#sealer?.sealEvents(events) ?? events.map((event) => ({ event, isSealed: false }))
+
+  readonly sealRules: Sealer['sealRules'] = () => this.#sealer?.sealRules() ?? []
+
+  sealBy(sealer: Sealer): void {
+    this.#sealer = sealer
   }
 
   witnessBy(witnesses: OutsideWitnesses): void {

@@ -43,15 +43,22 @@ export async function openKeyFile(path: string): Promise<KeySlots> {
 
 export function slotsOf(file: SlotFile): KeySlots {
   const write = async (slots: Iterable<readonly [number, Uint8Array]>) => {
-    const slot = new Uint8Array(SLOT_BYTES)
-    try {
-      for (const [number, bytes] of slots) {
-        slot.fill(0)
-        slot.set(bytes)
-        await writeAll(file, slot, number * SLOT_BYTES)
+    // Adjacent slots share a call, since each call waits for a turn of the event loop.
+    const runs: { readonly first: number; readonly records: Uint8Array[] }[] = []
+    for (const [number, bytes] of slots) {
+      const last = runs.at(-1)
+      if (last && last.first + last.records.length === number) last.records.push(bytes)
+      else runs.push({ first: number, records: [bytes] })
+    }
+    for (const { first, records } of runs) {
+      const run = new Uint8Array(records.length * SLOT_BYTES)
+      try {
+        for (const [i, bytes] of records.entries())
+          run.subarray(i * SLOT_BYTES, (i + 1) * SLOT_BYTES).set(bytes)
+        await writeAll(file, run, first * SLOT_BYTES)
+      } finally {
+        run.fill(0)
       }
-    } finally {
-      slot.fill(0)
     }
     await file.datasync()
   }

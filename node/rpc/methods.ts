@@ -14,6 +14,7 @@ import { OBSERVER_WAIT_MS_MAX, QUERY_LIMIT_DEFAULT, WAIT_MS_DEFAULT } from '../a
 import type { Submission } from '../api/results.ts'
 import * as r from '../api/results.ts'
 import { STAGES } from '../api/stages.ts'
+import type { ClientIntake } from '../kernel/sealing-intake.ts'
 import type { EventAnswer, LedgerService } from '../kernel/service.ts'
 import { readTraceparent } from '../platform/traceparent.ts'
 import type { CallContext } from './context.ts'
@@ -24,7 +25,7 @@ import * as s from './schemas.ts'
 
 const SUBMISSION_ERRORS = ['refused', 'malformed', 'unavailable', 'event-conflict'] as const
 
-export function ledgerMethods(service: LedgerService): readonly Method[] {
+export function ledgerMethods(service: LedgerService, intake: ClientIntake = service): readonly Method[] {
   return [
     method({
       name: 'entry.submit',
@@ -37,10 +38,10 @@ export function ledgerMethods(service: LedgerService): readonly Method[] {
       waits: true,
       async handle({ entry, events, wait = 'ordered', timeoutMs = WAIT_MS_DEFAULT }, { sender }) {
         if (events)
-          return service.submit(wholeGroup([...events, entry].map(entryFromJson)), wait, timeoutMs, sender)
+          return intake.submit(wholeGroup([...events, entry].map(entryFromJson)), wait, timeoutMs, sender)
         const given = readForeignEnvelope(entry)
         const keyids = keyIdsOf(given) ?? (await service.signers(given, sender))
-        return service.submit(entryFromJson(withKeyIds(given, keyids)), wait, timeoutMs, sender)
+        return intake.submit(entryFromJson(withKeyIds(given, keyids)), wait, timeoutMs, sender)
       },
     }),
     method({
@@ -63,7 +64,7 @@ export function ledgerMethods(service: LedgerService): readonly Method[] {
         const list = (Array.isArray(given) ? given : [given]).map((each) =>
           inTrace(each, context.traceparent),
         )
-        const answers = await service.submitEvents(list, asSubmitter(context.principal()), wait, timeoutMs)
+        const answers = await intake.submitEvents(list, asSubmitter(context.principal()), wait, timeoutMs)
         return events ? { events: answers.map(publicAnswer) } : answerForAll(answers)
       },
     }),

@@ -5,6 +5,7 @@ import type { Socket } from 'node:net'
 import { setTimeout as delay } from 'node:timers/promises'
 import { fastify } from 'fastify'
 import { errorCode, errorMessage, QatError } from '../../src/errors.ts'
+import type { ClientIntake } from '../kernel/sealing-intake.ts'
 import type { LedgerService } from '../kernel/service.ts'
 import { boundedLog } from '../platform/bounded-log.ts'
 import { systemClock } from '../platform/clock.ts'
@@ -43,6 +44,8 @@ export class ListenError extends QatError<'port-taken' | 'cannot-listen'> {}
 
 export interface ServerOptions {
   readonly service: LedgerService
+  /** Takes what clients submit. By default, the service does. */
+  readonly intake?: ClientIntake
   /** Methods that features add to those of the ledger. */
   readonly methods?: readonly Method[]
   readonly routes?: readonly FeatureRoutes[]
@@ -101,7 +104,10 @@ export async function createServer(options: ServerOptions): Promise<Server> {
     return reference
   }
   const paths: Record<string, Need> = {}
-  const methods = withDiscovery([...ledgerMethods(service), ...(options.methods ?? [])], paths)
+  const methods = withDiscovery(
+    [...ledgerMethods(service, options.intake), ...(options.methods ?? [])],
+    paths,
+  )
   const onShow: OnShow = async (visitor, ids) => {
     for (const tell of options.onShow ?? []) await tell(visitor, ids)
   }

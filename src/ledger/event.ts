@@ -2,6 +2,7 @@
  * Reads the payload of an entry: CloudEvents 1.0 in JSON (single or batch), an in-toto Statement v1, or a decision. Returns the
  * claims by which the ledger checks permissions and answers queries.
  */
+
 import { fromBase64 } from '../bytes.ts'
 import { FormatError, RefusedError } from '../errors.ts'
 import { sameJson } from '../exact-json.ts'
@@ -11,6 +12,7 @@ import { asGiven, filledIn } from './filled-in.ts'
 import { isJsonType, isMediaType } from './media-type.ts'
 import { PAYLOAD_TYPES, tooLarge, WITH_EVENTS } from './payload-types.ts'
 import { withoutRawRecord } from './raw-record.ts'
+import { hasOtherValues, withoutCiphertexts } from './sealed-repeats.ts'
 import { isTimestamp } from './timestamp.ts'
 import { isUri, isUriReference } from './uri.ts'
 
@@ -104,13 +106,14 @@ export function withoutUnset(event: JsonObject): JsonObject {
 
 /**
  * Whether two events are the same as their producer gave them. A time that only one of them has from the producer does
- * not count: a sender that repeats an event may add or omit it. Nor does a sealed raw record, whose digest both have.
+ * not count: a sender that repeats an event may add or omit it. Nor does a sealed raw record, whose digest both have, nor
+ * do the bytes of other encrypted fields.
  */
 export function repeats(event: JsonObject, recorded: JsonObject): boolean {
-  const [a, b] = [event, recorded].map((each) => withoutRawRecord(withoutUnset(asGiven(each)))) as [
-    JsonObject,
-    JsonObject,
-  ]
+  if (hasOtherValues(event, recorded)) return false
+  const [a, b] = [event, recorded].map((each) =>
+    withoutCiphertexts(withoutRawRecord(withoutUnset(asGiven(each)))),
+  ) as [JsonObject, JsonObject]
   if (a.time !== undefined && b.time !== undefined) return sameJson(a, b)
   return sameJson({ ...a, time: null }, { ...b, time: null })
 }

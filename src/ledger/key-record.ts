@@ -2,9 +2,11 @@
  * The record of a field key: whose data the key protects, and the key itself, encrypted for each group of readers
  * (FORMATS.md section 14). Records are never in the ledger. The nodes that keep them cannot open them.
  */
+
 import { expand, extract } from '@noble/hashes/hkdf.js'
 import { sha256 } from '@noble/hashes/sha2.js'
 import { concat, fromBase64, toBase64, toHex, utf8 } from '../bytes.ts'
+import { sha256 as digest } from '../crypto/hash.ts'
 import { ML_KEM_768, type ReaderKey, readerKeyId, type SealingSuite } from '../crypto/sealing-suite.ts'
 import { FormatError } from '../errors.ts'
 import {
@@ -18,6 +20,7 @@ import {
   text,
 } from '../json.ts'
 import { ATTRIBUTE_BYTES_MAX } from '../limits.ts'
+import { readSalt } from './pseudonym.ts'
 import { FIELD_KEY_BYTES, type FieldKey } from './sealed.ts'
 
 /** A field key, encrypted for one group of readers. */
@@ -28,7 +31,14 @@ export interface WrappedKey {
   readonly wrapped: string
 }
 
-export interface KeyRecord {
+/** What the record of a key for pseudonymous events also has. */
+export interface SourceSalt {
+  readonly source: string
+  /** In hex: see pseudonym.ts. */
+  readonly salt: string
+}
+
+export interface KeyRecord extends Partial<SourceSalt> {
   /** The person whose data it protects, by the name that the senders use. */
   readonly subject: string
   /** From when on it is used. */
@@ -56,9 +66,10 @@ export function newFieldKey(
   subject: string,
   time: string,
   groups: readonly ReaderGroup[],
+  salted?: SourceSalt,
 ): { readonly key: FieldKey; readonly record: KeyRecord } {
   const bytes = suite.random(FIELD_KEY_BYTES)
-  const record = { subject, time, readers: groups.map((group) => wrapKey(suite, bytes, group)) }
+  const record = { subject, time, readers: groups.map((group) => wrapKey(suite, bytes, group)), ...salted }
   return { key: { id: keyRecordId(record), bytes }, record }
 }
 
@@ -67,7 +78,7 @@ export function newFieldKey(
  * random, so without them nobody can check a guess of the subject.
  */
 export function keyRecordId(record: KeyRecord): string {
-  return toHex(sha256(canonicalJson(keyRecordJson(record))))
+  return toHex(digest(canonicalJson(keyRecordJson(record))))
 }
 
 /** Encrypts a key for one reader. @param label of the use, so that no key serves two */
@@ -111,11 +122,20 @@ function wrappingKey(secret: Uint8Array, label: string): Uint8Array {
 
 /** Throws FormatError. */
 export function readKeyRecord(json: Json | undefined): KeyRecord {
-  const { subject, time, readers } = fields(json, 'The key record', ['subject', 'time', 'readers'])
+  const { subject, time, readers, salt, source } = fields(
+    json,
+    'The key record',
+    ['subject', 'time', 'readers'],
+    ['salt', 'source'],
+  )
   return {
     subject: text(subject, '"subject"', ATTRIBUTE_BYTES_MAX),
     time: formatInstant(instant(time, '"time"')),
     readers: readWrappedKeys(readers),
+    ...((salt !== undefined || source !== undefined) && {
+      salt: readSalt(salt),
+      source: text(source, '"source"', ATTRIBUTE_BYTES_MAX),
+    }),
   }
 }
 
@@ -132,6 +152,11 @@ function readWrappedKey(json: Json): WrappedKey {
   return { reader: text(found.reader, '"reader"', 43), wrapped }
 }
 
-export function keyRecordJson({ subject, time, readers }: KeyRecord): JsonObject {
-  return { subject, time, readers: readers.map(({ reader, wrapped }) => ({ reader, wrapped })) }
+export function keyRecordJson({ subject, time, readers, salt, source }: KeyRecord): JsonObject {
+  return {
+    subject,
+    time,
+    readers: readers.map(({ reader, wrapped }) => ({ reader, wrapped })),
+    ...(salt !== undefined && { salt, source: source! }),
+  }
 }

@@ -19,6 +19,15 @@ export function matches(pattern: string, text: string): boolean {
   return true
 }
 
+/** Whether any text matches both patterns. */
+export function overlap(one: string, other: string): boolean {
+  if (!one.includes('*')) return matches(other, one)
+  if (!other.includes('*')) return matches(one, other)
+  const [a, b] = [one.split('*'), other.split('*')]
+  const startsAlike = a[0]!.startsWith(b[0]!) || b[0]!.startsWith(a[0]!)
+  return startsAlike && (a.at(-1)!.endsWith(b.at(-1)!) || b.at(-1)!.endsWith(a.at(-1)!))
+}
+
 /** Do a submitter's patterns allow this source and type? */
 export function maySpeak(
   { sources, types }: { readonly sources: readonly string[]; readonly types: readonly string[] },

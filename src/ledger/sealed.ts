@@ -56,8 +56,8 @@ export interface Disclosure {
 }
 
 /**
- * Seals the values at the pointers into `data`. Throws FormatError `bad-event` if there is no such value, or if a value
- * also stands in another place of the event.
+ * Seals the values at the pointers into `data`. Throws FormatError `bad-event` if there is no such value. The caller
+ * looks for copies of the values first: clear-copies.ts.
  */
 export function sealFields(
   suite: SealingSuite,
@@ -65,7 +65,6 @@ export function sealFields(
   pointers: readonly string[],
   key: FieldKey,
 ): JsonObject {
-  const values: Json[] = []
   let { data } = event
   for (const pointer of pointers) {
     data = replaceAt(data, stepsOf(pointer), pointer, (value) => {
@@ -74,13 +73,10 @@ export function sealFields(
         throw new FormatError('bad-event', `A value in ${pointer || 'the data'} is already encrypted.`, {
           pointer,
         })
-      values.push(value)
       return sealValue(suite, event, pointer, value, key)
     })
   }
-  const sealed = { ...event, data: data! }
-  for (const value of values) refuseCopy(value, sealed)
-  return sealed
+  return { ...event, data: data! }
 }
 
 /** The value at a JSON Pointer into `data`, or undefined. Throws FormatError `bad-event` if it is no pointer. */
@@ -190,8 +186,8 @@ export function sealedFields({ data }: JsonObject): PlacedField[] {
 }
 
 /** Undefined for everything else that a producer may have written. */
-function sealedField(value: Json | undefined): SealedField | undefined {
-  if (!isObject(value) || Object.keys(value).join() !== MARK) return undefined
+export function sealedField(value: Json | undefined): SealedField | undefined {
+  if (!isObject(value) || value[MARK] === undefined || Object.keys(value).length > 1) return undefined
   const inner = value[MARK]
   if (!isObject(inner) || Object.keys(inner).sort().join() !== 'ciphertext,commitment,key') return undefined
   const { key, commitment, ciphertext } = inner
@@ -214,10 +210,13 @@ function placeBytes({ source, id }: JsonObject, pointer: string): Uint8Array {
   return utf8(JSON.stringify([LABEL, source!, id!, pointer]))
 }
 
-const escaped = (name: string) => name.replaceAll('~', '~0').replaceAll('/', '~1')
+/** A name as a step of a JSON Pointer. */
+export const escaped = (name: string): string =>
+  /[~/]/.test(name) ? name.replaceAll('~', '~0').replaceAll('/', '~1') : name
 
 /** The names and positions in a JSON Pointer. Throws FormatError `bad-event`. */
 function stepsOf(pointer: string): string[] {
+  if (pointer.startsWith('/') && !pointer.includes('~')) return pointer.slice(1).split('/')
   if (/^(?:\/(?:[^~/]|~[01])*)*$/.test(pointer))
     return pointer
       .split('/')
@@ -246,34 +245,5 @@ function replaceAt(
   if (step === undefined) return replace(value)
   const replaced = replaceAt(childOf(value, step), rest, pointer, replace)
   if (Array.isArray(value)) return value.with(Number(step), replaced)
-  return Object.fromEntries(
-    Object.entries(value as JsonObject).map(([name, old]) => [name, name === step ? replaced : old]),
-  )
-}
-
-/** Shorter texts, such as "no", are found in many places by chance. */
-const COPY_CHARS_MIN = 5
-
-/** A value that also stands in the subject, say, would stay in the ledger for ever. */
-function refuseCopy(value: Json, event: JsonObject): void {
-  if (Array.isArray(value) || isObject(value)) {
-    for (const item of Object.values(value)) refuseCopy(item!, event)
-    return
-  }
-  const spelled = typeof value === 'string' ? value : JSON.stringify(value)
-  if (spelled.length < COPY_CHARS_MIN || typeof value === 'boolean') return
-  const place = Object.keys(event).find((name) => hasText(event[name], spelled))
-  if (place === undefined) return
-  const message =
-    `A value to be encrypted also appears in "${place}" of the event, where it could never be erased. ` +
-    'Leave it out there, or encrypt it there, too.'
-  throw new FormatError('bad-event', message, { place })
-}
-
-function hasText(value: Json | undefined, spelled: string): boolean {
-  if (typeof value === 'string') return value.includes(spelled)
-  if (Array.isArray(value)) return value.some((item) => hasText(item, spelled))
-  if (isObject(value) && !sealedField(value))
-    return Object.entries(value).some(([name, item]) => name.includes(spelled) || hasText(item, spelled))
-  return !isObject(value) && JSON.stringify(value) === spelled
+  return { ...(value as JsonObject), [step]: replaced }
 }

@@ -109,6 +109,8 @@ export function checkChain(places: readonly Place[], last = 0): ChainReport {
     hashes.set(number, hash)
   }
   for (const { number, previous } of places) {
+    // A node that encrypts fields removes the hash, which may be that of clear text.
+    if (previous === undefined) continue
     if (hashes.has(number - 1) && hashes.get(number - 1) !== previous) broken.add(number)
   }
   const missing: number[] = []

@@ -1,6 +1,6 @@
 /** Which values the rules of a machine seal. */
 import assert from 'node:assert/strict'
-import { planFor, readSealRules } from '../../node/client/seal-rules.ts'
+import { planFor, planOfFields, readSealRules, sealsSource } from '../../node/client/seal-rules.ts'
 import { FormatError } from '../../src/errors.ts'
 import { parseExactJson } from '../../src/exact-json.ts'
 import type { JsonObject } from '../../src/json.ts'
@@ -63,11 +63,98 @@ describe('rules about what is sealed', () => {
       )
   })
 
+  it('say which sources they can match', () => {
+    for (const pattern of ['*', '//Shop/eu', '//sh*', '*/eu']) assert.ok(sealsSource(RULES, pattern), pattern)
+    for (const pattern of ['//sh', '//web*']) assert.ok(!sealsSource(RULES, pattern), pattern)
+  })
+
   it('are refused if they could miss a value', () => {
     const rule = { seal: ['data.email'], dataSubject: 'data.id' }
     const wrong = [[], {}, [{ ...rule, sources: '*' }], [{ ...rule, seal: [] }], [{ seal: ['data.email'] }]]
     for (const each of wrong) assert.throws(() => readSealRules(each), FormatError)
     assert.throws(() => readSealRules([{ ...rule, seal: ['subject'] }]), /Only values in the data/)
     assert.throws(() => readSealRules([{ ...rule, seal: ['/a~2'] }]), /not a JSON Pointer/)
+  })
+})
+
+describe('the check for clear text', () => {
+  const BASE = {
+    id: '4711',
+    source: '//hospital',
+    type: 'data.updated',
+    subject: 'chart',
+    time: '2026-12-12T12:00:00Z',
+  }
+  const rules = readSealRules([
+    { seal: ['data.before', 'data.after'], dataSubject: 'data.patient', pseudonym: true },
+  ])
+  /** Encrypts the first field. */
+  const check = (data: JsonObject, more: JsonObject = {}) =>
+    planOfFields({ ...BASE, ...more, data }, [`/${Object.keys(data)[0]}`], 'customer 1')
+
+  it('finds long and short values', () => {
+    const cases: [JsonObject, JsonObject, string][] = [
+      [{ email: 'anna@example.org' }, { subject: 'mail to anna@example.org' }, 'subject'],
+      [{ patient: '4711' }, { subject: 'patient/4711' }, 'subject'],
+      [{ patient: 7 }, { subject: 'patients/7' }, 'subject'],
+      [{ patient: 7 }, { subject: '7' }, 'subject'],
+      [{ patient: 7 }, { id: 'patient-7-read' }, 'id'],
+      [{ patient: 7, query: { patientId: 7 } }, {}, 'data'],
+      [{ diagnosis: 'HIV', note: 'tested for HIV.' }, {}, 'data'],
+      [{ after: { name: 'Anna Quux' }, object: 'chart of Anna Quux' }, {}, 'data'],
+    ]
+    for (const [data, more, place] of cases)
+      assert.throws(() => check(data, more), { code: 'bad-event', facts: { place } }, JSON.stringify(data))
+  })
+
+  it('lets equal texts pass that occur by chance', () => {
+    const cases: [JsonObject, JsonObject?][] = [
+      [{ patient: 4711 }],
+      [{ patient: 12, items: 12, from: '10.0.0.12' }, { subject: 'order-12' }],
+      [{ patient: 2026, due: '2026-03-01' }],
+      [{ patient: 4711 }, { subject: '0b0e1c52-77aa-4711-9c1d-0123456789ab' }],
+      [{ patient: 123456 }, { id: 'audit_outbox/123456/2026-12-12T12:00:00.123456Z' }],
+      [{ smoker: 'yes', insured: 'yes' }],
+    ]
+    for (const [data, more] of cases) assert.equal(check(data, more).pointers.length, 1, JSON.stringify(data))
+    const after = {
+      id: 81234,
+      doctor: 'Dr. Ada Quux',
+      status: 'success',
+      state: 'updated',
+      role: 'patient',
+      at: BASE.time,
+    }
+    const data = {
+      patient: 4711,
+      actor: after.doctor,
+      outcome: 'success',
+      object: 'prescription/81234',
+      after,
+    }
+    assert.deepEqual(planFor({ ...BASE, data }, rules)?.pointers, ['/after', '/patient'])
+  })
+
+  it('encrypts the copies in the data of a pseudonymous event, too', () => {
+    const data = {
+      patient: 12,
+      actor: '12',
+      object: 'chart/12',
+      ward: 'B112',
+      day: '2026-12-12',
+      after: ['measles'],
+      note: 'has measles',
+    }
+    assert.deepEqual(planFor({ ...BASE, subject: 'patient/12', data }, rules), {
+      pointers: ['/after', '/patient', '/actor', '/object', '/note'],
+      dataSubject: '12',
+      pseudonym: true,
+    })
+    const byMail = { patient: 'anna@example.org', url: '/find?q=Anna%40example.org' }
+    assert.deepEqual(planFor({ ...BASE, data: byMail }, rules)?.pointers, ['/patient', '/url'])
+    assert.throws(
+      () => planFor({ ...BASE, data: { actor: 'ada' } }, rules),
+      /data.patient does not name the person/,
+    )
   })
 })

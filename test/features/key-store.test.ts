@@ -131,6 +131,27 @@ describe('the key store of a node', () => {
     assert.equal(await again.keep(kept), false)
   })
 
+  it('never takes the salt of an erased person back, and leaves a newer one alone', async () => {
+    const { kv, slots, store } = await setUp()
+    const person = { subject: 'anna', source: '/ward' }
+    const salted = (salt: string, minute: number) =>
+      newFieldKey(sealing, 'anna', at(minute), [GROUP], { source: '/ward', salt }).record
+    const [{ salt }] = await store.offer([person])
+    const [named, overtaken] = [salted(salt, 1), salted(salt, 6)]
+    await Promise.all([store.keep(named), store.keep(overtaken)])
+    const again = await KeyStore.open(kv, slots)
+    assert.deepEqual(await again.offer([person]), [{ salt, isUsed: true }])
+    await again.erase(undefined, [keyRecordId(named)], Date.parse(at(5)))
+    assert.deepEqual([await again.idsOf('anna'), again.saltsInUse('anna'), slots.map.size], [[], [], 1])
+    assert.equal(await again.keep(salted(salt, 7)), false)
+    const [{ salt: next }] = await again.offer([person])
+    // Its sender began before the erasure.
+    assert.ok(await again.keep(salted(next, 4)))
+    const restarted = await KeyStore.open(kv, slots)
+    await restarted.erase('anna', [keyRecordId(named)], Date.parse(at(5)))
+    assert.deepEqual(restarted.saltsInUse('anna'), [next])
+  })
+
   it('has no name of a person in its files', async () => {
     const { kv, store } = await setUp()
     await store.keep(record('anna.example', 1))
@@ -139,6 +160,7 @@ describe('the key store of a node', () => {
     assert.deepEqual(await store.announced(erasureId(person)), person)
     const name = Buffer.from(utf8('anna.example'))
     for (const value of kv.map.values()) assert.ok(!Buffer.from(value).includes(name))
+    await store.erase(person.subject, [], Date.parse(at(5)), person.salt)
     await store.forget(erasureId(person))
     assert.equal(await store.announced(erasureId(person)), undefined)
     assert.deepEqual(await store.saltsOf('anna.example'), [person.salt])

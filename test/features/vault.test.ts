@@ -1,22 +1,27 @@
 /** The vault of three nodes inside one process: majorities, nodes that are away, and old copies. */
+
 import assert from 'node:assert/strict'
 import { hash } from 'node:crypto'
 import { mkdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { pino } from 'pino'
 import type { EntryView } from '../../node/api/results.ts'
+import { readSealRules } from '../../node/client/seal-rules.ts'
 import { readerKeyFromSeed } from '../../node/crypto/reader-key.ts'
 import { sealing } from '../../node/crypto/sealing.ts'
 import { Decided } from '../../node/features/vault/decided.ts'
 import { vaultMethods } from '../../node/features/vault/methods.ts'
-import { RawSealer } from '../../node/features/vault/raw-sealer.ts'
+import { NodeSealer } from '../../node/features/vault/sealer.ts'
 import { Vault } from '../../node/features/vault/vault.ts'
 import type { Kernel, Kv } from '../../node/kernel/kernel.ts'
 import type { FeedItem } from '../../node/kernel/service.ts'
+import { createMeters } from '../../node/platform/metrics.ts'
 import { toBase64, utf8 } from '../../src/bytes.ts'
 import { formatInstant, type JsonObject } from '../../src/json.ts'
+import { repeats } from '../../src/ledger/event.ts'
 import { keyRecordId, newFieldKey } from '../../src/ledger/key-record.ts'
 import { PAYLOAD_TYPES } from '../../src/ledger/payload-types.ts'
+import { pseudonymOf } from '../../src/ledger/pseudonym.ts'
 import { sealedFields } from '../../src/ledger/sealed.ts'
 import {
   ERASURE_DECISION,
@@ -90,6 +95,17 @@ describe('the vault', () => {
     vaults.set(name, vault)
     return vault
   }
+  const keyAt = async (vault: Vault, id: string) => (await vault.get([id])).get(id)
+  const sealerOn = (name: string, now = () => T0) => {
+    const kernel = { ...kernelOf(name), clock: { now, elapsed: now }, meters: createMeters({}) } as Kernel
+    const sealer = new NodeSealer(vaults.get(name)!, new Decided(kernel), kernel)
+    sealer.rules = readSealRules([
+      { source: '/ward*', seal: ['data.after'], dataSubject: 'data.patient', pseudonym: true },
+    ])
+    return sealer
+  }
+  const sealed = async (sealer: NodeSealer, data: JsonObject, more: JsonObject = {}) =>
+    (await sealer.sealEvents([{ source: '/ward', id: '1', type: 'data.updated', data, ...more }]))[0]!
   const item = (entry: EntryView): FeedItem => ({ kind: 'entry', entry, next: entry.index! + 1 })
   const erase = (id: string, keys: string[], minute: number) =>
     enter(
@@ -129,18 +145,17 @@ describe('the vault', () => {
   afterEach(() => Promise.all([...vaults.values()].map((vault) => vault.close())))
 
   it('gives the raw records of a person one key a day, and a new one after each decision', async () => {
-    const kernel = kernelOf('dot')
     let now = T0 + 600_000
-    const sealer = new RawSealer(vaults.get('dot')!, new Decided(kernel), { now: () => now })
+    const sealer = sealerOn('dot', () => now)
     const event = { source: '/log', id: '1', data: { sha256: hash('sha256', 'a line') } }
     const keyFor = async (subject: string) => {
-      const [placed] = sealedFields(await sealer.seal(event, 'a line', subject))
+      const [placed] = sealedFields(await sealer.sealRaw(event, 'a line', subject))
       return placed!.field.key
     }
     const [first, ...same] = await Promise.all(Array.from({ length: 20 }, () => keyFor('anna')))
     assert.deepEqual(new Set(same), new Set([first]))
     assert.notEqual(await keyFor('otto'), first)
-    assert.ok(await vaults.get('ada')!.get(first!))
+    assert.ok(await keyAt(vaults.get('ada')!, first!))
     now += 86_400_000
     const nextDay = await keyFor('anna')
     assert.notEqual(nextDay, first)
@@ -166,6 +181,67 @@ describe('the vault', () => {
     await keyFor('anna')
   })
 
+  it('gives a person one pseudonym in each source, whichever holder is away', async () => {
+    const subjectAt = async (name: string, source = '/ward') =>
+      (await sealed(sealerOn(name), { patient: 'anna' }, { source })).event.subject
+    away.add('ada')
+    const [first, second] = await Promise.all([subjectAt('cai'), subjectAt('dot')])
+    away = new Set(['bob'])
+    assert.deepEqual([second, await subjectAt('ada')], [first, first])
+    const other = await subjectAt('dot', '/ward/2')
+    const salts = await vaults.get('dot')!.saltsInUse('anna')
+    assert.deepEqual(salts.map((salt) => pseudonymOf(salt, 'anna')).sort(), [first, other].sort())
+    away.add('ada')
+    await assert.rejects(vaults.get('dot')!.saltsInUse('anna'), { code: 'unavailable' })
+  })
+
+  it('tells other values from a repetition only for the same sender', async () => {
+    const [own, other] = [sealerOn('dot'), sealerOn('ada')]
+    const { event } = await sealed(own, { patient: 'anna', after: 5 })
+    const isRepeated = async (by: NodeSealer, data: JsonObject) =>
+      repeats((await sealed(by, data)).event, event)
+    own.forget()
+    assert.ok(await isRepeated(own, { after: 5, patient: 'anna' }))
+    assert.ok(await isRepeated(other, { patient: 'anna', after: 5 }))
+    assert.ok(!(await isRepeated(own, { patient: 'anna', after: 6 })))
+    assert.ok(!(await isRepeated(other, { patient: 'otto', after: 5 })))
+    assert.ok(!(await isRepeated(other, { patient: 'anna', after: 'x'.repeat(64) })))
+    assert.deepEqual(await own.sealEvents([event]), [{ event, isSealed: false }])
+  })
+
+  it('replaces an event that does not fit with a stable one that has no clear text', async () => {
+    const [patient, after] = ['MRN-4711', 'measles']
+    const cases: [JsonObject, JsonObject, RegExp, RegExp][] = [
+      [{ client: patient, after }, { subject: patient }, /does not name the person/, /^unknown$/],
+      [{}, { data: JSON.stringify({ patient, after }) }, /is text or base64/, /^unknown$/],
+      [{ patient, after }, { id: `read-${patient}` }, /appears in "id"/, /^person:/],
+      [{ patient, after }, { source: `/ward/${patient}` }, /appears in "source"/, /^person:/],
+      [{ patient, after }, { partitionkey: patient }, /appears in "partitionkey"/, /^person:/],
+      [{ patient, after: after.repeat(9_000) }, {}, /Only its beginning is kept/, /^person:/],
+    ]
+    for (const [data, attributes, cause, subject] of cases) {
+      const { event, fault } = await sealed(sealerOn('dot'), data, attributes)
+      assert.match(String((event.data as JsonObject).unfit), cause)
+      assert.match(String(event.subject), subject)
+      assert.doesNotMatch(JSON.stringify([event, fault!.message]), /MRN-4711|measles/)
+      assert.ok(JSON.stringify(event).length < 40_000)
+      assert.ok(repeats((await sealed(sealerOn('ada'), data, attributes)).event, event))
+      assert.deepEqual(await sealerOn('ada').sealEvents([event]), [{ event, isSealed: false }])
+    }
+  })
+
+  it('keeps and gets many keys at holders that take one for each question', async () => {
+    for (const name of ['ada', 'bob']) {
+      const vault = vaults.get(name)!
+      const answer = vault.answer.bind(vault)
+      vault.answer = ({ more: _, ...question }, from) => answer(question, from)
+    }
+    away.add('cai')
+    const records = Array.from({ length: 50 }, (_, i) => record(`person ${i}`, 1))
+    assert.deepEqual(await vaults.get('dot')!.keep(records), [])
+    assert.equal((await vaults.get('dot')!.get(records.map(keyRecordId))).size, 50)
+  })
+
   it('does not let one holder say that a person was erased', async () => {
     const honest = vaults.get('ada')!
     vaults.set('ada', { answerPeer: async () => utf8('{"kept":false}') } as unknown as Vault)
@@ -184,7 +260,7 @@ describe('the vault', () => {
     away = new Set()
     await cai.fill(new AbortController().signal)
     away = new Set(['ada', 'bob'])
-    assert.deepEqual(await dot.get(keyRecordId(kept)), kept.readers)
+    assert.deepEqual(await keyAt(dot, keyRecordId(kept)), kept.readers)
     away = new Set()
     // The records name persons, so other nodes get only the encrypted keys.
     const id = keyRecordId(kept)
@@ -218,7 +294,7 @@ describe('the vault', () => {
     await cai.onErasure(decision)
     assert.deepEqual((await progress()).pending, [])
     for (const vault of [ada, bob, cai]) {
-      assert.equal(await vault.get(keyRecordId(known)), undefined)
+      assert.equal(await keyAt(vault, keyRecordId(known)), undefined)
       assert.deepEqual(await vault.answer({ keep: JSON.parse(JSON.stringify(late)) }), { kept: false })
       assert.deepEqual(await vault.answer({ announced: ANNA }), { person: person('anna') })
       await vault.onErased(item(entries.at(-1)!))
@@ -293,7 +369,7 @@ describe('the vault', () => {
     await dot.keep([kept])
     await bob.fill(new AbortController().signal)
     Object.assign(ada, { answerPeer: async () => utf8('{"readers":[]}') })
-    assert.deepEqual(await dot.get(keyRecordId(kept)), kept.readers)
+    assert.deepEqual(await keyAt(dot, keyRecordId(kept)), kept.readers)
   })
 
   it('obeys the last decision about it, and not an older one that somebody has kept back', async () => {

@@ -1,6 +1,9 @@
 /** Sealed fields: exact bytes, two implementations, and what must not open. */
+
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
+import { readFileSync } from 'node:fs'
+import { PersonKeys, sealEvent } from '../../node/client/seal-keys.ts'
 import { readerKeyFromSeed } from '../../node/crypto/reader-key.ts'
 import { sealing } from '../../node/crypto/sealing.ts'
 import { fromBase64, toHex } from '../../src/bytes.ts'
@@ -21,6 +24,7 @@ import {
   unwrapKey,
   type WrappedKey,
 } from '../../src/ledger/key-record.ts'
+import { pseudonymOf } from '../../src/ledger/pseudonym.ts'
 import { withRawRecord } from '../../src/ledger/raw-record.ts'
 import {
   checkDisclosure,
@@ -29,6 +33,7 @@ import {
   sealedFields,
   sealFields,
 } from '../../src/ledger/sealed.ts'
+import { vaultRequestMessage } from '../../src/ledger/vault-request.ts'
 import { countingBytes, nobleReader, nobleSealing } from '../support/noble-sealing.ts'
 
 const EVENT: JsonObject = {
@@ -69,6 +74,18 @@ describe('sealed fields', () => {
           'BAQEBAQEBAQEBAQE7KJYQ5q7uEqkT52/k1avgXYb6qQvL+Y3yID+vsA7uBbnUgmNFE2QnmfEmyRCdLembsqLoLTFLrDth/WBlgOfK6rUAfkmnnOsDuTL5XEHPbJxMq71CVuenzW7NdQ+NXKo7+drszX8CNLGd8WaXpC9yg==',
       },
     })
+  })
+
+  it('have the pseudonym, the MAC and the signed request of FORMATS.md', () => {
+    const formats = readFileSync(new URL('../../src/FORMATS.md', import.meta.url), 'utf8')
+    const example = (name: string) => new RegExp(`^${name}  +(\\S+)$`, 'm').exec(formats)![1]
+    const salt = '05'.repeat(32)
+    assert.equal(pseudonymOf(salt, 'customer 7'), example('pseudonym'))
+    const macKey = new PersonKeys(new Uint8Array(32).fill(6)).macKey(salt)
+    assert.equal(sealEvent(EVENT, ['/email'], { key: newKey().key, macKey }).sealmac, example('sealmac'))
+    const request = { method: 'vault.salts', people: [{ subject: 'customer 7', source: '/shop' }] } as const
+    const message = vaultRequestMessage('ledger.example', '2026-01-31T12:00:00.000Z', request)
+    assert.equal(toHex(message.subarray(-32)), example('request payload'))
   })
 
   it('open by the other implementation', () => {
@@ -126,7 +143,7 @@ describe('sealed fields', () => {
       assert.throws(() => checkDisclosure(sealed, { ...shown, ...change }), refused)
   })
 
-  it('are refused where the value is missing, sealed already, or also stands elsewhere', () => {
+  it('are refused where the value is missing or sealed already', () => {
     const { key } = newKey()
     const seal = (event: JsonObject, ...pointers: string[]) => sealFields(sealing, event, pointers, key)
     const refused = { code: 'bad-event' }
@@ -134,7 +151,6 @@ describe('sealed fields', () => {
       assert.throws(() => seal(EVENT, pointer), refused, pointer)
     assert.throws(() => seal(EVENT, '/email', '/email'), refused)
     assert.throws(() => seal(EVENT, '/email', ''), refused)
-    assert.throws(() => seal({ ...EVENT, subject: 'mail to anna@example.org' }, '/email'), /"subject"/)
     const { data: _, ...empty } = EVENT
     assert.throws(() => seal(empty, ''), refused)
   })
@@ -214,9 +230,9 @@ describe('a raw record in its event', () => {
     assert.ok(repeats(one!, other!) && repeats(one!, event) && repeats(event, one!))
     const changed = { ...event, data: { ...event.data, sha256: sha256(Buffer.from('another line')) } }
     assert.ok(!repeats(withRawRecord(sealing, changed, 'another line', newKey().key), one!))
-    // What senders seal themselves counts.
+    // Without a digest, it is a field like any other.
     const nameless = { ...EVENT, data: { rawRecord: raw, sha256: 'of something' } }
-    const [a, b] = [newKey(), newKey()].map(({ key }) => sealFields(sealing, nameless, ['/rawRecord'], key))
-    assert.ok(!repeats(a!, b!))
+    const sealed = sealFields(sealing, nameless, ['/rawRecord'], newKey().key)
+    assert.ok(!repeats(sealed, { ...EVENT, data: { sha256: 'of something' } }))
   })
 })

@@ -337,7 +337,7 @@ export const NOT_FOR_VERDICTS: Readonly<Record<string, readonly string[]>> = {
   'changes something, and its response decides nothing': [
     ...['token.add', 'token.revoke', 'node.reload', 'qkd.disturb', 'alerts.acknowledge', 'alerts.setRules'],
     ...['alerts.sendTest', 'sensitive.mark', 'sensitive.unmark', 'webhooks.discard', 'vault.keep'],
-    ...['/webhooks/:name', '/webhooks/:name/*'],
+    ...['vault.salts', '/webhooks/:name', '/webhooks/:name/*'],
   ],
   'logs a user in': [
     'login.provider',

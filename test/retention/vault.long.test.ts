@@ -1,4 +1,5 @@
 /** Sealed fields on real nodes: who reads them, that they can be erased, and that their plaintext is nowhere. */
+
 import assert from 'node:assert/strict'
 import { hash } from 'node:crypto'
 import { readdir, readFile, writeFile } from 'node:fs/promises'
@@ -13,25 +14,12 @@ import { signEntry } from '../../src/ledger/entry.ts'
 import { PAYLOAD_TYPES } from '../../src/ledger/payload-types.ts'
 import { type Ended, qat, scratch } from '../cli/run-qat.ts'
 import { startCluster, type TestCluster, until } from '../support/cluster.ts'
+import { filesWith } from '../support/files-with.ts'
 import { recordedEvents } from '../support/recorded-events.ts'
 
 const EMAIL = 'anna.quux@example.org'
 const RAW = 'only-in-the-raw-line'
 const HOLDERS = ['alpha', 'bravo', 'charlie']
-
-/** The files below a folder that contain a text, in plain or in base64. */
-async function filesWith(dir: string, text: string): Promise<string[]> {
-  // Each of the three alignments that base64 can have.
-  const spelled = [0, 1, 2].map((skip) => Buffer.from(text).subarray(skip).toString('base64').slice(0, 16))
-  const found: string[] = []
-  for (const entry of await readdir(dir, { recursive: true, withFileTypes: true })) {
-    if (!entry.isFile()) continue
-    const path = join(entry.parentPath, entry.name)
-    const bytes = await readFile(path).catch(() => Buffer.alloc(0))
-    if ([text, ...spelled].some((each) => bytes.includes(each))) found.push(path)
-  }
-  return found
-}
 
 describe('sealed fields', function () {
   this.timeout(120_000)

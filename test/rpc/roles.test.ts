@@ -33,7 +33,7 @@ import { BLOCK, call, ENVELOPE, EVENT, type Harness, sha256Hex, startServer, VIE
 const NEEDS = {
   nothing: [
     ...['entry.submit', 'submission.status', 'access.get', 'unsubscribe', 'rpc.discover'],
-    ...['login.provider', 'login.begin', 'login.finish', 'vault.rules', 'vault.keep'],
+    ...['login.provider', 'login.begin', 'login.finish', 'vault.rules', 'vault.keep', 'vault.salts'],
     ...[
       '/rpc',
       '/ws',
@@ -51,7 +51,7 @@ const NEEDS = {
     ...['subscribe'],
     ...['proof.inclusion', 'proof.consistency', 'policy.get', 'policy.updates', 'membership.get'],
     ...['genesis.get', 'node.status', 'cluster.status', 'qkd.status', 'qkd.history'],
-    ...['sensitive.get', 'quantum.newest', 'vault.get', 'vault.progress'],
+    ...['sensitive.get', 'quantum.newest', 'vault.get', 'vault.pseudonyms', 'vault.progress'],
     ...['/metrics', '/checkpoint', '/genesis', '/minimum-index', '/tile/*', '/policy-updates/*'],
   ],
   'read-all': ['ledger.sync', 'checkpoint.wait', 'alerts.list', '/tile/entries/*', '/pruning-proof'],

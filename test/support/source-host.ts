@@ -29,6 +29,8 @@ export class SourceHost {
     logger: pino({ level: process.env.QAT_TEST_LOG ?? 'silent' }),
     meters: createMeters({}),
     sealRaw: checkedRaw,
+    sealRules: () => [],
+    sealEvents: async (events: readonly JsonObject[]) => events.map((event) => ({ event, isSealed: false })),
     outbox: { record: async (event: JsonObject) => void this.alerts.push(event), size: 0 },
     intake: {
       checkEvents: async (events: readonly JsonObject[]) => events.map((event) => this.#verdictOn(event)),

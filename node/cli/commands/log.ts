@@ -71,6 +71,8 @@ before the event is signed. Only readers named by the ledger's admins can
 decrypt it, and it can be erased later. --seal-rules or QAT_SEAL_RULES selects
 the fields with a rules file:
   [{"source":"//shop*","seal":["data.email"],"dataSubject":"data.customer"}]
+With "pseudonym":true, a rule also encrypts the id of the person, and makes
+their pseudonym the subject. Such events are not spooled while no node responds.
 
 Batches: the events share signatures, but each gets its own entry and result.
 Before protocol version 3, events of one source and type share entries. Events

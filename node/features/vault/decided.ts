@@ -69,10 +69,16 @@ export class Decided {
     return this.#erasures.filter((erasure) => id === undefined || erasure.id === id).toReversed()
   }
 
-  /** When the newest erasure was recorded, in ms since 1970. */
+  /** In the order of the ledger, without the first `count`. */
+  async erasuresAfter(count: number): Promise<readonly DecidedErasure[]> {
+    await this.#projection.update()
+    return this.#erasures.slice(count)
+  }
+
+  /** When the newest erasure was recorded, in ms since 1970; 0 if there is none. */
   async lastErasureMs(): Promise<number> {
     await this.#projection.update()
-    return this.#erasures.at(-1)?.untilMs ?? Number.NEGATIVE_INFINITY
+    return this.#erasures.at(-1)?.untilMs ?? 0
   }
 
   /**

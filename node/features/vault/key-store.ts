@@ -1,117 +1,189 @@
 /**
  * The key records on the disk of one node. All records of a person are encrypted with a key of their own, in a file that is
  * overwritten in place. So erasing a person overwrites 32 bytes, and what the database still has of its old files is
- * worthless. Of erased persons, only a keyed hash stays.
+ * worthless.
+ *
+ * Records without a salt may arrive late from a spool, so they are filed under a keyed hash of the person, which stays after the
+ * erasure. That hash would lead from an id to the events. So records with a salt are filed under a random handle, which only
+ * the encrypted record N ties to the person.
  *
  * | first byte | key | value |
  * |---|---|---|
- * | G | hash of a group | number of its key u32 |
- * | K | id of a field key (32) | hash of the person ‖ the record, encrypted |
- * | P | hash of a person ‖ id of a field key | empty |
+ * | G | group | number of its key u32 |
+ * | K | id of a field key (32) | group ‖ the record, encrypted |
+ * | N | handle of a person | number of its key u32 ‖ the person and the salts in use, encrypted |
+ * | R | pseudonym | empty: its person is erased, so its salt never comes back |
+ * | P | group ‖ id of a field key | empty |
  * | A | hash of an erasure's id | whose data it is, encrypted, until all nodes have erased it |
  * | T | hash of a person | time u64 until which all records are erased |
  * | S | hash of a person ‖ salt of an erasure (32) | empty: by it, a new holder learns of the erasure |
  * | X | id of a field key (32) | empty: a decision names the key, so it never comes back |
  * | D | number of a key u32 | empty: the key has yet to be overwritten |
  *
- * A group is a person or an announced erasure. It has a key while something of it is stored.
+ * A group is the hash or the handle of a person, or the hash of an announced erasure. It has a key while something of it is stored.
  */
-import { createHmac } from 'node:crypto'
-import { concat, fromHex, fromU64, fromUtf8, toHex, u64, utf8 } from '../../../src/bytes.ts'
-import { invariant, QatError } from '../../../src/errors.ts'
-import { parseJson } from '../../../src/json.ts'
-import { type KeyRecord, keyRecordId, keyRecordJson, readKeyRecord } from '../../../src/ledger/key-record.ts'
+
+import { concat, fromHex, fromU64, toHex, u64, utf8 } from '../../../src/bytes.ts'
+import { invariant } from '../../../src/errors.ts'
+import type { Json } from '../../../src/json.ts'
+import {
+  type KeyRecord,
+  keyRecordId,
+  keyRecordJson,
+  readKeyRecord,
+  type SourceSalt,
+} from '../../../src/ledger/key-record.ts'
+import { type PersonInSource, pseudonymOf } from '../../../src/ledger/pseudonym.ts'
 import { type ErasedPerson, erasureId, readErasedPerson } from '../../../src/ledger/vault-decisions.ts'
-import { ENTRY_BYTES_MAX, HASH_BYTES } from '../../../src/limits.ts'
+import { HASH_BYTES } from '../../../src/limits.ts'
 import { sealing } from '../../crypto/sealing.ts'
 import type { Kv } from '../../kernel/kernel.ts'
-import { checkedSlot, KEY_BYTES, recoverKey, slotState } from '../../platform/checked-slots.ts'
 import type { KeySlots } from '../../platform/key-file.ts'
 import { SerialQueue } from '../../platform/serial-queue.ts'
+import { CorruptKey, type OnCorrupt, SlotKeys } from './slot-keys.ts'
 
 type KvWrite = Parameters<Kv['write']>[0][number]
 
-const NONCE_BYTES = 12
 /** The first key of the file makes the hashes. */
 const HASH_SLOT = 0
 const NOTHING = new Uint8Array(0)
 
+/** A person who is filed under a handle. */
+interface Person {
+  readonly handle: Uint8Array
+  readonly slot: number
+  /** Those of the stored records. */
+  readonly salts: readonly SourceSalt[]
+  /** The last erasure of anybody before the handle was made. */
+  readonly erasedMs: number
+}
+
+/** A holder's salt for a person in a source, and whether a record has it. */
+export type OfferedSalt = { readonly salt: string; readonly isUsed: boolean }
+
+/** What one sync makes durable. */
+class Change {
+  readonly writes: KvWrite[] = []
+  /** By data subject. Undefined for an erased person. */
+  readonly people = new Map<string, Person | undefined>()
+  /** The slots of hashed groups, by their hash in hex. Undefined for a group without a key. */
+  readonly slots = new Map<string, number | undefined>()
+}
+
 export class KeyStore {
   readonly #kv: Kv
-  readonly #slots: KeySlots
-  readonly #keys = new Map<number, Uint8Array>()
-  /** Slots whose keys cannot be recovered. Only their groups are affected. */
-  readonly #corrupt = new Set<number>()
+  readonly #keys: SlotKeys
+  /** By data subject. No index on the disk may have it. */
+  readonly #people = new Map<string, Person>()
   /** Erasing and keeping the records of one person must not overlap. */
   readonly #writes = new SerialQueue()
-  #nextSlot = 0
+  /** The last erasure since the store was opened. */
+  #erasedMs = 0
+  /** Records that wait for the next write. */
+  #waiting: { readonly records: KeyRecord[]; readonly kept: Promise<boolean[]> } | undefined
 
-  private constructor(kv: Kv, slots: KeySlots) {
+  private constructor(kv: Kv, keys: SlotKeys) {
     this.#kv = kv
-    this.#slots = slots
+    this.#keys = keys
   }
 
-  /**
-   * Closes neither of both if it rejects.
-   * @param onCorrupt is told of each corrupt slot, and whether it was repaired
-   */
-  static async open(
-    kv: Kv,
-    slots: KeySlots,
-    onCorrupt: (slot: number, isRepaired: boolean) => void = () => {},
-  ): Promise<KeyStore> {
-    const store = new KeyStore(kv, slots)
-    await store.#readKeys(onCorrupt)
-    if (store.#corrupt.has(HASH_SLOT)) throw corruptKey(HASH_SLOT)
-    if (!store.#keys.has(HASH_SLOT)) {
+  /** Closes neither of both if it rejects. */
+  static async open(kv: Kv, slots: KeySlots, onCorrupt: OnCorrupt = () => {}): Promise<KeyStore> {
+    const keys = new SlotKeys(slots)
+    await keys.read(onCorrupt)
+    if (!keys.has(HASH_SLOT)) {
       for await (const _ of kv.range({ ...under('G'), limit: 1 }))
         invariant(
           false,
           'The keys of the erasure key store are missing. Restore the file, or remove the key store.',
         )
-      await store.#newKey()
+      keys.add()
+      await keys.flush()
     }
+    const store = new KeyStore(kv, keys)
     await store.#destroyDoomed()
+    await store.#readPeople()
     return store
   }
 
-  async #readKeys(onCorrupt: (slot: number, isRepaired: boolean) => void): Promise<void> {
-    const rewritten: (readonly [number, Uint8Array])[] = []
-    for (const [slot, bytes] of await this.#slots.read()) {
-      const state = slotState(bytes)
-      const found = state === 'corrupt' ? recoverKey(bytes) : bytes.slice(0, KEY_BYTES)
-      if (state === 'corrupt') onCorrupt(slot, found !== undefined)
-      if (found === 'erased') {
-        await this.#slots.erase([slot])
-        continue
-      }
-      this.#nextSlot = Math.max(this.#nextSlot, slot + 1)
-      if (!found) this.#corrupt.add(slot)
-      else this.#keys.set(slot, found)
-      if (found && state !== 'intact') rewritten.push([slot, found])
+  async #readPeople(): Promise<void> {
+    for await (const [name, value] of this.#kv.range(under('N'))) {
+      const slot = fromU32(value.subarray(0, 4))
+      const found: unknown = this.#keys.isCorrupt(slot) ? undefined : this.#keys.open(slot, value.subarray(4))
+      if (!found) continue
+      const { subject, salts, erasedMs } = found as Pick<Person, 'salts' | 'erasedMs'> & { subject: string }
+      this.#people.set(subject, { handle: Uint8Array.from(name.subarray(1)), slot, salts, erasedMs })
     }
-    if (rewritten.length > 0) await this.#writeKeys(rewritten)
   }
 
-  /** Keeps a record. False if it is erased, or older than the erasure of its person: then nothing is kept. */
-  keep(record: KeyRecord): Promise<boolean> {
-    return this.#writes.run(async () => {
-      const id = fromHex(keyRecordId(record), HASH_BYTES)
-      if (await this.#kv.get(key('X', id))) return false
-      const person = this.#hash('person', record.subject)
-      const erased = await this.#kv.get(key('T', person))
-      if (erased && Date.parse(record.time) <= fromU64(erased)) return false
-      if (await this.#kv.get(key('K', id))) return true
-      await this.#kv.write(await this.#recordWrites(record, id, person, await this.#slotOf(person)), true)
-      return true
+  /**
+   * Keeps a record. False if it is erased, or from before the erasure of its person: then nothing is kept. Concurrent calls
+   * share one write.
+   */
+  async keep(record: KeyRecord): Promise<boolean> {
+    if (!this.#waiting) {
+      const records: KeyRecord[] = []
+      const kept = this.#writes.run(() => {
+        this.#waiting = undefined
+        return this.#keep(records)
+      })
+      this.#waiting = { records, kept }
+    }
+    const { records, kept } = this.#waiting
+    const position = records.push(record) - 1
+    try {
+      return (await kept)[position]!
+    } catch (error) {
+      // The key may be that of another person.
+      if (!(error instanceof CorruptKey)) throw error
+      return (await this.#writes.run(() => this.#keep([record])))[0]!
+    }
+  }
+
+  async #keep(records: readonly KeyRecord[]): Promise<boolean[]> {
+    const ids = records.map((record) => fromHex(keyRecordId(record)))
+    const erasureOf = ({ subject, salt }: KeyRecord) =>
+      salt === undefined ? key('T', this.#hash('person', subject)) : retired(salt, subject)
+    const [areNamed, areKept, erasures] = await Promise.all([
+      this.#kv.hasMany(ids.map((id) => key('X', id))),
+      this.#kv.hasMany(ids.map((id) => key('K', id))),
+      this.#kv.getMany(records.map(erasureOf)),
+    ])
+    const accepted = records.map(({ salt, time }, i) => {
+      const erased = erasures[i]
+      return !areNamed[i] && (!erased || (salt === undefined && Date.parse(time) > fromU64(erased)))
     })
+    const change = new Change()
+    for (const [i, record] of records.entries())
+      if (accepted[i] && !areKept[i]) await this.#add(change, record, ids[i]!)
+    await this.#commit(change)
+    return accepted
+  }
+
+  /** A salt that no record has is derived from the person's key, so it stays the same until the erasure. */
+  offer(people: readonly PersonInSource[]): Promise<OfferedSalt[]> {
+    return this.#writes.run(async () => {
+      const change = new Change()
+      const offered = people.map(({ subject, source }) => {
+        const { slot, salts } = this.#personOf(change, subject)
+        const [used] = salts.flatMap((each) => (each.source === source ? [each.salt] : [])).sort()
+        return { salt: used ?? toHex(this.#keys.hash(slot, `salt ${source}`)), isUsed: used !== undefined }
+      })
+      await this.#commit(change)
+      return offered
+    })
+  }
+
+  /** The salts of a person's pseudonyms. */
+  saltsInUse(subject: string): string[] {
+    return this.#people.get(subject)?.salts.map(({ salt }) => salt) ?? []
   }
 
   /** The record of a field key; undefined if it is erased or was never here. */
   async get(id: string): Promise<KeyRecord | undefined> {
     const value = await this.#kv.get(key('K', fromHex(id, HASH_BYTES)))
     const record = value && (await this.#open(value.subarray(0, HASH_BYTES), value.subarray(HASH_BYTES)))
-    return record && readKeyRecord(parseJson(record, ENTRY_BYTES_MAX))
+    return record === undefined ? undefined : readKeyRecord(record)
   }
 
   /** As `get`, but undefined if the record is corrupt, which must not prevent an erasure. */
@@ -121,13 +193,19 @@ export class KeyStore {
     )
   }
 
-  async has(id: string): Promise<boolean> {
-    return (await this.#kv.get(key('K', fromHex(id, HASH_BYTES)))) !== undefined
+  /** Those of the ids that have no record here. */
+  async lacking(ids: readonly string[]): Promise<string[]> {
+    const areKept = await this.#kv.hasMany(ids.map((id) => key('K', fromHex(id, HASH_BYTES))))
+    return ids.filter((_, i) => !areKept[i])
   }
 
   /** Ids of the keys of a person. */
   async idsOf(subject: string): Promise<string[]> {
-    return this.#idsOf(this.#hash('person', subject))
+    const handle = this.#people.get(subject)?.handle
+    return [
+      ...(await this.#idsOf(this.#hash('person', subject))),
+      ...(handle ? await this.#idsOf(handle) : []),
+    ]
   }
 
   /** Ids after `after`, in their order. */
@@ -144,10 +222,10 @@ export class KeyStore {
     return this.#writes.run(async () => {
       const group = this.#hash('erasure', erasureId(person))
       if (await this.#kv.get(key('A', group))) return
-      const { slot, writes } = await this.#slotOf(group)
-      const value = this.#seal(slot, utf8(JSON.stringify(person)))
-      const salt = key('S', this.#hash('person', person.subject), fromHex(person.salt))
-      await this.#kv.write([...writes, { key: key('A', group), value }, { key: salt, value: NOTHING }], true)
+      const change = new Change()
+      const value = this.#keys.seal(await this.#slotOf(change, group), person)
+      change.writes.push({ key: key('A', group), value })
+      await this.#commit(change)
     })
   }
 
@@ -155,13 +233,19 @@ export class KeyStore {
     const group = this.#hash('erasure', erasure)
     const value = await this.#kv.get(key('A', group))
     const found = value && (await this.#open(group, value))
-    return found && readErasedPerson(JSON.parse(fromUtf8(found)))
+    return found === undefined ? undefined : readErasedPerson(found)
   }
 
   /** Forgets whose data an erasure was about. Only somebody who names the person gets the salt. */
   forget(erasure: string): Promise<void> {
     const group = this.#hash('erasure', erasure)
-    return this.#writes.run(() => this.#destroy([group], [{ key: key('A', group) }]))
+    return this.#writes.run(async () => {
+      const change = new Change()
+      await this.#drop(change, group)
+      change.writes.push({ key: key('A', group) })
+      await this.#commit(change)
+      await this.#destroyDoomed()
+    })
   }
 
   /** The salts of earlier erasures of a person. */
@@ -176,9 +260,11 @@ export class KeyStore {
    * Destroys all records of a person up to a time, and refuses such records from then on. Repeating it is safe.
    * @param ids keys to destroy also if their records are newer: the sender's clock may have been fast. If their persons are known
    *   here, those are erased as well.
+   * @param salt of the erasure, if it is known
    */
-  erase(subject: string | undefined, ids: readonly string[], untilMs: number): Promise<void> {
+  erase(subject: string | undefined, ids: readonly string[], untilMs: number, salt?: string): Promise<void> {
     return this.#writes.run(async () => {
+      this.#erasedMs = Math.max(this.#erasedMs, untilMs)
       const named = ids.map((id) => key('X', fromHex(id, HASH_BYTES)))
       // Each start of the node repeats all erasures.
       if ((await this.#kv.hasMany(named)).includes(false))
@@ -186,142 +272,167 @@ export class KeyStore {
           named.map((name) => ({ key: name, value: NOTHING })),
           true,
         )
-      const persons = new Map<string, Uint8Array>()
-      const add = (person: Uint8Array) => persons.set(toHex(person), person)
-      if (subject !== undefined) add(this.#hash('person', subject))
-      for (const id of ids) {
-        const value = await this.#kv.get(key('K', fromHex(id, HASH_BYTES)))
-        if (value) add(value.subarray(0, HASH_BYTES))
+      if (subject !== undefined) await this.#erase(subject, ids, untilMs, salt)
+      const lacking = new Set(await this.lacking(ids))
+      for (const id of ids.filter((each) => !lacking.has(each))) {
+        const record = await this.readable(id)
+        if (record) await this.#erase(record.subject, ids, untilMs)
+        await this.#eraseUnreadable(id, untilMs)
       }
-      for (const person of persons.values()) await this.#erase(person, untilMs)
+      await this.#destroyDoomed()
     })
   }
 
   async close(): Promise<void> {
     await this.#writes.idle()
-    await this.#slots.close()
+    await this.#keys.close()
     await this.#kv.close()
-    for (const bytes of this.#keys.values()) bytes.fill(0)
   }
 
-  async #erase(person: Uint8Array, untilMs: number): Promise<void> {
-    const earlier = await this.#kv.get(key('T', person))
-    const value = u64(Math.max(untilMs, earlier ? fromU64(earlier) : 0))
-    const writes: KvWrite[] = [{ key: key('T', person), value }]
-    const later: KeyRecord[] = []
-    for (const id of await this.#idsOf(person)) {
-      const record = (await this.#kv.get(key('X', fromHex(id)))) ? undefined : await this.readable(id)
-      if (record && Date.parse(record.time) > untilMs) later.push(record)
-      writes.push({ key: key('K', fromHex(id)) }, { key: key('P', person, fromHex(id)) })
+  async #erase(subject: string, named: readonly string[], untilMs: number, salt?: string): Promise<void> {
+    const change = new Change()
+    const hash = this.#hash('person', subject)
+    const records: KeyRecord[] = []
+    // A decision without keys is meant for late ones, and leads to no event. With only salted records, not even a deletion may
+    // name the hash: it would stay in the database's log, beside the ids of the keys.
+    if (named.length === 0 || (await this.#idsOf(hash)).length > 0) {
+      records.push(...(await this.#drop(change, hash)))
+      await this.#refuseUntil(change, hash, untilMs)
+      if (salt !== undefined) change.writes.push({ key: key('S', hash, fromHex(salt)), value: NOTHING })
     }
-    if (later.length > 0) {
-      // The person is a customer again. These records move to a new key.
-      const slot = await this.#newKey()
-      const moved = { slot, writes: [{ key: key('G', person), value: u32(slot) }] }
-      for (const record of later)
-        writes.push(...(await this.#recordWrites(record, fromHex(keyRecordId(record)), person, moved)))
+    const person = this.#people.get(subject)
+    // A repeated erasure must not reach the pseudonym that the person has got since.
+    if (
+      person &&
+      (person.erasedMs < untilMs || (await this.#idsOf(person.handle)).some((id) => named.includes(id)))
+    ) {
+      records.push(...(await this.#drop(change, person.handle)))
+      change.people.set(subject, undefined)
     }
-    await this.#destroy([person], writes)
+
+    const ids = records.map((record) => fromHex(keyRecordId(record)))
+    const areNamed = await this.#kv.hasMany(ids.map((id) => key('X', id)))
+    const areErased = records.map(({ time }, i) => areNamed[i] || Date.parse(time) <= untilMs)
+    const salts = new Set(records.flatMap((record, i) => (areErased[i] && record.salt) || []))
+    for (const each of salts) change.writes.push({ key: retired(each, subject), value: NOTHING })
+    // The person is a customer again. These records move to a new key, unless their salt leads to the erased events.
+    for (const [i, record] of records.entries())
+      if (!areErased[i] && !salts.has(record.salt ?? '')) await this.#add(change, record, ids[i]!)
+    await this.#commit(change)
   }
 
-  /** Writes the batch, and overwrites the keys that the groups had before it. A crash in between changes nothing. */
-  async #destroy(groups: readonly Uint8Array[], batch: readonly KvWrite[]): Promise<void> {
-    const found = await this.#kv.getMany(groups.map((group) => key('G', group)))
-    const doomed = found.flatMap((slot) => (slot ? [{ key: key('D', slot), value: NOTHING }] : []))
-    // A group that moves to a new key sets it in the batch, after this.
-    await this.#kv.write([...groups.map((group) => ({ key: key('G', group) })), ...doomed, ...batch], true)
-    await this.#destroyDoomed()
+  /** Erases the group of a record that is still there, because its corrupt key hides whose it is. */
+  async #eraseUnreadable(id: string, untilMs: number): Promise<void> {
+    const group = (await this.#kv.get(key('K', fromHex(id))))?.subarray(0, HASH_BYTES)
+    if (!group) return
+    const change = new Change()
+    await this.#drop(change, group)
+    await this.#refuseUntil(change, group, untilMs)
+    await this.#commit(change)
+  }
+
+  async #refuseUntil({ writes }: Change, group: Uint8Array, untilMs: number): Promise<void> {
+    const earlier = await this.#kv.get(key('T', group))
+    writes.push({ key: key('T', group), value: u64(Math.max(untilMs, earlier ? fromU64(earlier) : 0)) })
+  }
+
+  /** Deletes a group, and dooms its key, so that a crash cannot save it. Returns the records that were readable. */
+  async #drop({ writes, slots }: Change, group: Uint8Array): Promise<KeyRecord[]> {
+    const slot = await this.#kv.get(key('G', group))
+    if (slot) writes.push({ key: key('D', slot), value: NOTHING })
+    writes.push({ key: key('G', group) }, { key: key('N', group) })
+    slots.set(toHex(group), undefined)
+    const ids = await this.#idsOf(group)
+    for (const id of ids) writes.push({ key: key('K', fromHex(id)) }, { key: key('P', group, fromHex(id)) })
+    return (await Promise.all(ids.map((id) => this.readable(id)))).filter((record) => record !== undefined)
   }
 
   async #destroyDoomed(): Promise<void> {
     const doomed: Uint8Array[] = []
     for await (const [found] of this.#kv.range(under('D'))) doomed.push(found)
     if (doomed.length === 0) return
-    const slots = doomed.map((found) => fromU32(found.subarray(1)))
-    await this.#slots.erase(slots)
-    for (const slot of slots) {
-      this.#keys.get(slot)?.fill(0)
-      this.#keys.delete(slot)
-      this.#corrupt.delete(slot)
-    }
+    await this.#keys.destroy(doomed.map((found) => fromU32(found.subarray(1))))
     await this.#kv.write(
       doomed.map((found) => ({ key: found })),
       true,
     )
   }
 
-  async #recordWrites(
-    record: KeyRecord,
-    id: Uint8Array,
-    person: Uint8Array,
-    { slot, writes }: { readonly slot: number; readonly writes: readonly KvWrite[] },
-  ): Promise<KvWrite[]> {
-    const value = concat(person, this.#seal(slot, utf8(JSON.stringify(keyRecordJson(record)))))
-    return [...writes, { key: key('K', id), value }, { key: key('P', person, id), value: NOTHING }]
+  async #add(change: Change, record: KeyRecord, id: Uint8Array): Promise<void> {
+    const { subject, salt, source } = record
+    const person = salt === undefined ? undefined : this.#personOf(change, subject)
+    if (person && !person.salts.some((each) => each.salt === salt && each.source === source))
+      change.people.set(subject, { ...person, salts: [...person.salts, { source: source!, salt: salt! }] })
+    const group = person?.handle ?? this.#hash('person', subject)
+    const slot = person?.slot ?? (await this.#slotOf(change, group))
+    const value = concat(group, this.#keys.seal(slot, keyRecordJson(record)))
+    change.writes.push({ key: key('K', id), value }, { key: key('P', group, id), value: NOTHING })
   }
 
-  async #idsOf(person: Uint8Array): Promise<string[]> {
+  /** Adds a person who is new. */
+  #personOf({ people, writes }: Change, subject: string): Person {
+    const known = (people.has(subject) ? people : this.#people).get(subject)
+    if (known) return known
+    const person = {
+      handle: sealing.random(HASH_BYTES),
+      slot: this.#keys.add(),
+      salts: [],
+      erasedMs: this.#erasedMs,
+    }
+    people.set(subject, person)
+    writes.push({ key: key('G', person.handle), value: u32(person.slot) })
+    return person
+  }
+
+  /** Adds a key for a hashed group that is new. */
+  async #slotOf({ slots, writes }: Change, group: Uint8Array): Promise<number> {
+    const name = toHex(group)
+    const stored = slots.has(name) ? undefined : await this.#kv.get(key('G', group))
+    const known = stored ? fromU32(stored) : slots.get(name)
+    const slot = known ?? this.#keys.add()
+    slots.set(name, slot)
+    if (known === undefined) writes.push({ key: key('G', group), value: u32(slot) })
+    return slot
+  }
+
+  /** After a crash, new keys may be in the file without a group. */
+  async #commit({ writes, people }: Change): Promise<void> {
+    for (const [subject, person] of people) {
+      if (!person) continue
+      const { handle, slot, salts, erasedMs } = person
+      writes.push({
+        key: key('N', handle),
+        value: concat(u32(slot), this.#keys.seal(slot, { subject, salts, erasedMs })),
+      })
+    }
+    if (writes.length === 0) return
+    await this.#keys.flush()
+    await this.#kv.write(writes, true)
+    for (const [subject, person] of people) {
+      if (person) this.#people.set(subject, person)
+      else this.#people.delete(subject)
+    }
+  }
+
+  async #idsOf(group: Uint8Array): Promise<string[]> {
     const ids: string[] = []
-    for await (const [found] of this.#kv.range(under('P', person)))
+    for await (const [found] of this.#kv.range(under('P', group)))
       ids.push(toHex(found.subarray(1 + HASH_BYTES)))
     return ids
   }
 
-  /** The key of a group, and what to write if it is new. */
-  async #slotOf(group: Uint8Array): Promise<{ readonly slot: number; readonly writes: readonly KvWrite[] }> {
-    const found = await this.#kv.get(key('G', group))
-    if (found) return { slot: fromU32(found), writes: [] }
-    const slot = await this.#newKey()
-    return { slot, writes: [{ key: key('G', group), value: u32(slot) }] }
-  }
-
-  /** Durable when it resolves. After a crash, the key may be in the file without a group. */
-  async #newKey(): Promise<number> {
-    const slot = this.#nextSlot++
-    const bytes = sealing.random(KEY_BYTES)
-    await this.#writeKeys([[slot, bytes]])
-    this.#keys.set(slot, bytes)
-    return slot
-  }
-
-  async #writeKeys(keys: readonly (readonly [number, Uint8Array])[]): Promise<void> {
-    const slots = new Map(keys.map(([slot, bytes]) => [slot, checkedSlot(bytes)]))
-    try {
-      await this.#slots.write(slots)
-    } finally {
-      for (const bytes of slots.values()) bytes.fill(0)
-    }
-  }
-
-  #keyIn(slot: number): Uint8Array | undefined {
-    if (this.#corrupt.has(slot)) throw corruptKey(slot)
-    return this.#keys.get(slot)
-  }
-
-  #seal(slot: number, value: Uint8Array): Uint8Array {
-    const nonce = sealing.random(NONCE_BYTES)
-    return concat(nonce, sealing.encrypt(this.#keyIn(slot)!, nonce, value, NOTHING))
-  }
-
   /** Undefined if the key of the group is destroyed. */
-  async #open(group: Uint8Array, value: Uint8Array): Promise<Uint8Array | undefined> {
+  async #open(group: Uint8Array, value: Uint8Array): Promise<Json | undefined> {
     const slot = await this.#kv.get(key('G', group))
-    const bytes = slot && this.#keyIn(fromU32(slot))
-    const [nonce, encrypted] = [value.subarray(0, NONCE_BYTES), value.subarray(NONCE_BYTES)]
-    return bytes && sealing.decrypt(bytes, nonce, encrypted, NOTHING)
+    return slot && this.#keys.open(fromU32(slot), value)
   }
 
   #hash(kind: 'person' | 'erasure', name: string): Uint8Array {
-    return new Uint8Array(createHmac('sha256', this.#keys.get(HASH_SLOT)!).update(`${kind} ${name}`).digest())
+    return this.#keys.hash(HASH_SLOT, `${kind} ${name}`)
   }
 }
 
-class CorruptKey extends QatError<'store-damaged'> {}
-
-function corruptKey(slot: number): CorruptKey {
-  const message = `The erasure key store has a corrupt key in slot ${slot}. Stop the node and run "qat node fsck" on its data directory.`
-  return new CorruptKey('store-damaged', message)
-}
+const retired = (salt: string, subject: string) => key('R', utf8(pseudonymOf(salt, subject)))
 
 const key = (kind: string, ...parts: readonly Uint8Array[]) => concat(utf8(kind), ...parts)
 

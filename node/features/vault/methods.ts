@@ -1,25 +1,29 @@
 /** RPC methods of the vault: senders hand in keys, readers get theirs, and admins look up whose keys to destroy. */
 import { type Static, Type } from 'typebox'
-import { toBase64 } from '../../../src/bytes.ts'
-import { keyId } from '../../../src/crypto/keys.ts'
-import type { PublicKey } from '../../../src/crypto/suite.ts'
+import { fromHex, toBase64 } from '../../../src/bytes.ts'
 import { RefusedError } from '../../../src/errors.ts'
-import type { JsonObject } from '../../../src/json.ts'
-import { type Entry, entryFromJson, signatureCheck, verifyAll } from '../../../src/ledger/entry.ts'
-import { leavesOf, wholeGroup } from '../../../src/ledger/group.ts'
-import { keyRecordId, READER_GROUPS_MAX, readKeyRecord } from '../../../src/ledger/key-record.ts'
-import { memberFromJson } from '../../../src/ledger/member.ts'
+import { type JsonObject, text } from '../../../src/json.ts'
+import { entryFromJson } from '../../../src/ledger/entry.ts'
+import { wholeGroup } from '../../../src/ledger/group.ts'
+import { keyRecordId, READER_GROUPS_MAX, readKeyRecord, wrapKey } from '../../../src/ledger/key-record.ts'
+import { matches } from '../../../src/ledger/pattern.ts'
+import { PADDING_SALT, PSEUDONYM_LABEL, readPersonInSource } from '../../../src/ledger/pseudonym.ts'
+import { KEYS_PER_CALL_MAX, PEOPLE_PER_CALL_MAX } from '../../../src/ledger/vault-request.ts'
+import { ATTRIBUTE_BYTES_MAX } from '../../../src/limits.ts'
 import { BundleFiles, Envelope, Hash, Index } from '../../api/results.ts'
-import { opensslSuite } from '../../crypto/openssl.ts'
+import { sealing } from '../../crypto/sealing.ts'
 import type { Kernel } from '../../kernel/kernel.ts'
+import type { Principal } from '../../kernel/service.ts'
+import type { CallContext } from '../../rpc/context.ts'
 import { type Method, method } from '../../rpc/method.ts'
 import { demand, isAllowed } from '../../rpc/roles.ts'
 import * as s from '../../rpc/schemas.ts'
 import type { Decided } from './decided.ts'
+import { SubmitterKeys } from './submitter-keys.ts'
 import type { Vault } from './vault.ts'
 
-/** Records in one call, and keys that a reader gets. */
-const KEYS_MAX = 64
+/** A list of salts is padded to a multiple. */
+const PADDED_SALTS = 8
 /** A sender whose policy is older than that updates it first: "qat policy update". */
 const UPDATES_MAX = 20
 const ErasureId = Type.String({ pattern: '^[0-9a-f]{32}$', description: 'Id of an erasure' })
@@ -30,9 +34,19 @@ const Wrapped = Type.Array(Type.Object({ reader: Type.String(), wrapped: Type.St
   description: 'The key, encrypted for each group of readers: FORMATS.md section 14',
 })
 
+const Name = Type.String({ minLength: 1, maxLength: 1_024 })
+const Signed = Type.Object(
+  { keyid: Type.String(), time: Type.String(), sig: Type.String() },
+  {
+    additionalProperties: false,
+    description: "A submitter's signature, instead of a token: FORMATS.md section 14",
+  },
+)
+
 export type RulesView = Static<typeof RulesView>
 const RulesView = Type.Object({
   id: Type.Optional(Hash),
+  erasedMs: Type.Optional(Type.Integer({ description: 'Time of the last erasure, in ms since 1970' })),
   proof: Type.Optional(BundleFiles),
   updates: Type.Optional(Type.String({ description: 'Membership changes since the policy, base64' })),
 })
@@ -40,7 +54,7 @@ const RulesView = Type.Object({
 export function vaultMethods(
   vault: Vault,
   decided: Decided,
-  kernel: Pick<Kernel, 'reader'>,
+  kernel: Pick<Kernel, 'reader' | 'ledger' | 'clock'>,
 ): readonly Method[] {
   const submitters = new SubmitterKeys(kernel)
   return [
@@ -65,11 +79,13 @@ export function vaultMethods(
         const rules = await decided.rules()
         if (!rules) return {}
         const { id } = rules.entry
-        if (id === known) return { id }
+        const erasedMs = await decided.lastErasureMs()
+        const state = { id, ...(erasedMs > 0 && { erasedMs }) }
+        if (id === known) return state
         const proof = await kernel.reader.bundle(id, since)
         const updates =
           since === undefined ? undefined : await kernel.reader.policyUpdates(since, UPDATES_MAX)
-        return { id, proof, ...(updates && { updates: toBase64(updates) }) }
+        return { ...state, proof, ...(updates && { updates: toBase64(updates) }) }
       },
     }),
     method({
@@ -79,10 +95,11 @@ export function vaultMethods(
       params: s.params({
         keys: Type.Array(Type.Unsafe<JsonObject>({ type: 'object', description: 'A key record' }), {
           minItems: 1,
-          maxItems: KEYS_MAX,
+          maxItems: KEYS_PER_CALL_MAX,
         }),
         entry: Type.Optional(Envelope),
         events: Type.Optional(s.EventLeaves),
+        signed: Type.Optional(Signed),
       }),
       result: Type.Object({
         erased: Type.Array(Hash, {
@@ -92,21 +109,67 @@ export function vaultMethods(
       needs: 'nothing',
       errors: ['unauthorized', 'forbidden', 'refused', 'malformed', 'not-found', 'unavailable'],
       waits: true,
-      async handle({ keys, entry, events }, context) {
+      async handle({ keys, entry, events, signed }, context) {
         const records = keys.map(readKeyRecord)
-        // Either a token may submit, or the sender has signed an entry or a group that names the keys.
-        if (entry === undefined || isAllowed(context.visitor(), 'submit')) demand(context.visitor(), 'submit')
-        else {
-          const signed = events ? wholeGroup([...events, entry].map(entryFromJson)) : entryFromJson(entry)
-          await submitters.check(signed, records.map(keyRecordId))
+        const senderOf = async (): Promise<Sender> => {
+          if (signed)
+            return submitters.ofRequest({ method: 'vault.keep', ids: records.map(keyRecordId) }, signed)
+          if (entry === undefined || isAllowed(context.visitor(), 'submit')) return holderOfToken(context)
+          const whole = events ? wholeGroup([...events, entry].map(entryFromJson)) : entryFromJson(entry)
+          return submitters.ofEntry(whole, records.map(keyRecordId))
         }
+        checkSources(await senderOf(), records)
         return { erased: await vault.keep(records) }
+      },
+    }),
+    method({
+      name: 'vault.salts',
+      summary: "Gets or creates the salts of people's pseudonyms, in sources that the caller may submit to.",
+      params: s.params({
+        people: Type.Array(Type.Object({ subject: Name, source: Name }), {
+          minItems: 1,
+          maxItems: PEOPLE_PER_CALL_MAX,
+        }),
+        signed: Type.Optional(Signed),
+      }),
+      result: Type.Object({ salts: Type.Array(Hash) }),
+      needs: 'nothing',
+      isIdempotent: true,
+      errors: ['unauthorized', 'forbidden', 'refused', 'malformed', 'not-found', 'unavailable'],
+      waits: true,
+      async handle({ people: given, signed }, context) {
+        const people = given.map(readPersonInSource)
+        const sender = signed
+          ? await submitters.ofRequest({ method: 'vault.salts', people }, signed)
+          : holderOfToken(context)
+        checkSources(sender, people)
+        return { salts: await vault.salts(people) }
+      },
+    }),
+    method({
+      name: 'vault.pseudonyms',
+      summary: "Gets the salts of a person's pseudonyms, encrypted for the current readers.",
+      params: s.params({ subject: Name }),
+      result: Type.Object({
+        salts: Type.Array(Wrapped, { description: 'Padded with salts of zeros: FORMATS.md section 14' }),
+      }),
+      needs: 'read',
+      isIdempotent: true,
+      errors: ['malformed', 'not-found', 'unavailable'],
+      waits: true,
+      async handle({ subject }) {
+        const salts = await vault.saltsInUse(text(subject, '"subject"', ATTRIBUTE_BYTES_MAX))
+        while (salts.length === 0 || salts.length % PADDED_SALTS > 0) salts.push(PADDING_SALT)
+        const { readers } = (await decided.rules())!
+        const wrap = (salt: string) =>
+          readers.map((to) => wrapKey(sealing, fromHex(salt), to, PSEUDONYM_LABEL))
+        return { salts: salts.map(wrap) }
       },
     }),
     method({
       name: 'vault.get',
       summary: 'Gets keys of encrypted fields, encrypted for their readers.',
-      params: s.params({ keys: Type.Array(Hash, { minItems: 1, maxItems: KEYS_MAX }) }),
+      params: s.params({ keys: Type.Array(Hash, { minItems: 1, maxItems: KEYS_PER_CALL_MAX }) }),
       result: Type.Object({
         keys: Type.Array(Type.Object({ key: Hash, readers: Type.Optional(Wrapped) }), {
           description: 'Without `readers`, no reachable holder has the key',
@@ -116,18 +179,17 @@ export function vaultMethods(
       errors: ['not-found'],
       waits: true,
       async handle({ keys }) {
-        const found = keys.map(async (key) => {
-          const readers = await vault.get(key)
-          return { key, ...(readers && { readers: readers.map((each) => ({ ...each })) }) }
-        })
-        return { keys: await Promise.all(found) }
+        const found = await vault.get(keys)
+        return {
+          keys: keys.map((key) => ({ key, ...(found.has(key) && { readers: [...found.get(key)!] }) })),
+        }
       },
     }),
     method({
       name: 'vault.find',
       summary: 'Finds the keys of a person, and announces the pending erasure to the holders.',
       params: s.params({
-        subject: Type.String({ minLength: 1, maxLength: 1_024 }),
+        subject: Name,
         salt: {
           ...Hash,
           description: 'Random. The id of the erasure is derived from it: FORMATS.md section 14',
@@ -139,13 +201,22 @@ export function vaultMethods(
           description:
             'By key, the time in its record. With the result of `vault.get`, it proves whose key it is',
         }),
+        salted: Type.Record(Type.String(), Type.Object({ time: Type.String(), source: Name, salt: Hash }), {
+          description: 'The same for the keys of pseudonymous events, which `times` lacks',
+        }),
       }),
       needs: 'manage',
       errors: ['not-found', 'refused', 'unavailable'],
       waits: true,
       async handle({ subject, salt }) {
         const keys = await vault.find({ subject, salt })
-        return { keys, times: await vault.timesOf(keys) }
+        const times: Record<string, string> = {}
+        const salted: Record<string, { time: string; source: string; salt: string }> = {}
+        for (const [key, record] of await vault.recordsOf(keys)) {
+          if (record.salt === undefined) times[key] = record.time
+          else salted[key] = { time: record.time, source: record.source!, salt: record.salt }
+        }
+        return { keys, times, salted }
       },
     }),
     method({
@@ -161,38 +232,18 @@ export function vaultMethods(
   ]
 }
 
-/** The submitters' keys, read anew after each change of the members. */
-class SubmitterKeys {
-  readonly #kernel: Pick<Kernel, 'reader'>
-  #sequence = -1
-  #keys = new Map<string, PublicKey>()
+type Sender = Pick<Principal, 'name' | 'sources'>
 
-  constructor(kernel: Pick<Kernel, 'reader'>) {
-    this.#kernel = kernel
-  }
+function holderOfToken(context: CallContext): Sender {
+  demand(context.visitor(), 'submit')
+  const account = context.principal()
+  // A gate submits only its own decisions.
+  return account.role === 'gate' ? { ...account, sources: [] } : account
+}
 
-  /** Throws RefusedError unless a submitter of this ledger has signed the entry or group, and it names these keys. */
-  async check(entry: Entry, ids: readonly string[]): Promise<void> {
-    const { envelope } = entry
-    const [signature] = envelope.signatures
-    const signer = this.#submitters().get(signature!.keyid)
-    if (!signer) throw new RefusedError('unknown-key', 'No submitter of this ledger has signed the entry.')
-    if (!(await verifyAll(opensslSuite, [signatureCheck(envelope, 0, signer)])))
-      throw new RefusedError('bad-signature', 'The signature of the entry does not verify.')
-    const payloads = leavesOf(entry).map((leaf) => new TextDecoder().decode(leaf.envelope.payload))
-    if (!ids.every((id) => payloads.some((payload) => payload.includes(id))))
-      throw new RefusedError('not-permitted', 'The entry has no field that is encrypted with this key.')
-  }
-
-  #submitters(): ReadonlyMap<string, PublicKey> {
-    const { sequence, members } = this.#kernel.reader.view().membership
-    if (sequence !== this.#sequence) {
-      const found = members.map((member) => memberFromJson(member))
-      this.#keys = new Map(
-        found.flatMap((member) => (member.kind === 'submitter' ? [[keyId(member.key), member.key]] : [])),
-      )
-      this.#sequence = sequence
-    }
-    return this.#keys
-  }
+/** A salt links a person to events, so a sender may have only those of its own sources. */
+function checkSources({ name, sources }: Sender, items: readonly { readonly source?: string }[]): void {
+  for (const { source } of items)
+    if (source !== undefined && !sources.some((pattern) => matches(pattern, source)))
+      throw new RefusedError('not-permitted', `${name} may not log events from ${source}.`)
 }

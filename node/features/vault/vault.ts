@@ -2,10 +2,11 @@
  * The vault of a ledger: the keys of sealed fields, on the nodes that the admins have named (the holders). Each node takes
  * records and questions, and passes them on to the holders. A record is kept once a majority of them has it.
  */
+
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { utf8 } from '../../../src/bytes.ts'
-import { errorMessage, FormatError, RefusedError } from '../../../src/errors.ts'
+import { FormatError, RefusedError } from '../../../src/errors.ts'
 import { array, type Json, type JsonObject, object, parseJson, text, texts } from '../../../src/json.ts'
 import {
   type KeyRecord,
@@ -14,49 +15,54 @@ import {
   readKeyRecord,
   readWrappedKeys,
 } from '../../../src/ledger/key-record.ts'
+import {
+  PERSON_SALTS_MAX,
+  type PersonInSource,
+  readPersonInSource,
+  readSalt,
+} from '../../../src/ledger/pseudonym.ts'
+import { isHash } from '../../../src/ledger/sealed.ts'
 import { type ErasedPerson, erasureId, readErasedPerson } from '../../../src/ledger/vault-decisions.ts'
 import { ownEvent } from '../../api/own-event.ts'
 import type { Kernel } from '../../kernel/kernel.ts'
 import { type FeedItem, ServiceError } from '../../kernel/service.ts'
+import { inParts } from '../../platform/in-parts.ts'
 import { openKeyFile } from '../../platform/key-file.ts'
+import { SerialQueue } from '../../platform/serial-queue.ts'
 import { type Decided, type DecidedErasure, erasureIn } from './decided.ts'
 import { ERASED_TYPE, erasedEvent } from './erased-event.ts'
-import { KeyStore } from './key-store.ts'
+import { ANSWER_BYTES_MAX, FEATURE, Holders } from './holders.ts'
+import { KeyStore, type OfferedSalt } from './key-store.ts'
+import { CorruptKey } from './slot-keys.ts'
 
-export const FEATURE = 'vault'
 /** The keys of persons, in the folder of a node. */
 export const KEYS_PATH = join(FEATURE, 'keys')
-/** A holder that is slower counts as absent. */
-const ANSWER_MS = 5_000
-/** Less than that, since the holder that asks for salts has to answer in time itself. */
+/** The holder that asks for the salts of erasures has to answer in time itself. */
 const SALTS_MS = 2_000
 /** Erasures of one person. */
 const SALTS_MAX = 1_000
 /** Ids in one answer. */
 const IDS_MAX = 500
-const ANSWER_BYTES_MAX = 4_194_304
-
-/**
- * What nodes ask each other. The answers are JSON, too. Only holders may ask for more than the encrypted keys, since the
- * records name persons.
- */
-type Question =
-  | { readonly keep: Json }
-  | { readonly readers: string }
-  | { readonly get: string }
-  | { readonly find: Json }
-  | { readonly announced: string }
-  | { readonly saltsOf: string }
-  | { readonly ids: string }
+/** More than fit into a question. */
+const ITEMS_MAX = 4_096
+/** Records that a holder fetches at a time. */
+const FETCHES_MAX = 16
 
 export class Vault {
   readonly #kernel: Kernel
   readonly #decided: Decided
+  readonly #holders: Holders
   #store: Promise<KeyStore> | undefined
+  readonly #erasing = new SerialQueue()
+  /** Decisions that were applied to the store since it was opened. */
+  #erasures = 0
+  /** Erasures whose person this node has found by the record of a key, which proves whose it is. */
+  readonly #erasedByKey = new Set<string>()
 
   constructor(kernel: Kernel, decided: Decided) {
     this.#kernel = kernel
     this.#decided = decided
+    this.#holders = new Holders(kernel, decided, (question) => this.answer(question))
   }
 
   /**
@@ -64,63 +70,99 @@ export class Vault {
    * will read these fields. Throws ServiceError `unavailable` if too few holders answer.
    */
   async keep(records: readonly KeyRecord[]): Promise<string[]> {
-    const erased: string[] = []
-    for (const record of records) {
+    const kept = await this.#holders.inQuestions(records.map(keyRecordJson), async (part) => {
+      const votes = (answers: readonly JsonObject[][], i: number) =>
+        answers.filter((each) => each[i]!.kept === true).length
       // One liar must not decide that a person is erased.
-      const [answer] = await this.#askMajority(
-        { keep: keyRecordJson(record) },
-        ({ kept }) => kept === true,
-        'same',
-      )
-      if (!answer!.found) erased.push(keyRecordId(record))
-    }
-    return erased
+      const agree = (answers: readonly JsonObject[][], needed: number) =>
+        part.every((_, i) => Math.max(votes(answers, i), answers.length - votes(answers, i)) >= needed)
+      const ask = (holder: string) => this.#holders.askEach(holder, 'keep', part)
+      const answers = (await this.#holders.majority(ask, { agree })).map(({ found }) => found)
+      return part.map((_, i) => 2 * votes(answers, i) > answers.length)
+    })
+    return records.filter((_, i) => !kept[i]).map(keyRecordId)
   }
 
-  /** A key for its readers; undefined if no holder that answers has it. */
-  async get(id: string): Promise<KeyRecord['readers'] | undefined> {
-    const holders = await this.#holders()
-    // This node's own copy first: the hash of its record was checked, and another holder could answer with anything.
-    const own = holders.filter((holder) => holder === this.#kernel.name)
-    for (const holder of [...own, ...(await this.#others())]) {
-      const found = await this.#ask(holder, { readers: id })
-        .then(({ readers }) => (readers === undefined ? undefined : readWrappedKeys(readers)))
-        .catch(() => undefined)
-      if (found) return found
+  /**
+   * The salt of each person. A salt in use is on a majority. Otherwise the first holder that answers decides, so that concurrent
+   * senders agree.
+   */
+  async salts(all: readonly PersonInSource[]): Promise<string[]> {
+    const erasedMs = await this.#decided.lastErasureMs()
+    return this.#holders.inQuestions(all, async (people) => {
+      const ask = async (holder: string) => {
+        const { salts } = await this.#holders.ask(holder, { people, erasedMs })
+        return array(salts, '"salts"', people.length, people.length).map(readOffer)
+      }
+      const used = (answers: readonly OfferedSalt[][], i: number) =>
+        answers.flatMap((each) => (each[i]!.isUsed ? [each[i]!.salt] : [])).sort()[0]
+      const wantsAll = (answers: readonly OfferedSalt[][]) => people.some((_, i) => !used(answers, i))
+      const answers = (await this.#holders.majority(ask, { wantsAll })).map(({ found }) => found)
+      return people.map((_, i) => used(answers, i) ?? answers[0]![i]!.salt)
+    })
+  }
+
+  /** The salts of all pseudonyms of a person. Each was on a majority before its first event, so any majority has them all. */
+  async saltsInUse(subject: string): Promise<string[]> {
+    const erasedMs = await this.#decided.lastErasureMs()
+    const ask = async (holder: string) => {
+      const { salts } = await this.#holders.ask(holder, { pseudonyms: subject, erasedMs })
+      return array(salts, '"salts"', 0, PERSON_SALTS_MAX).map(readSalt)
     }
-    return undefined
+    // A new holder may have yet to catch up.
+    const answers = await this.#holders.majority(ask, { wantsAll: () => true })
+    return [...new Set(answers.flatMap(({ found }) => found))].sort()
+  }
+
+  /** Keys for their readers, by their ids. It lacks those that no holder that answers has. */
+  async get(ids: readonly string[]): Promise<Map<string, KeyRecord['readers']>> {
+    const found = new Map<string, KeyRecord['readers']>()
+    // This node's own copy first: the hash of its record was checked, and another holder could answer with anything.
+    const own = (await this.#holders.all()).filter((holder) => holder === this.#kernel.name)
+    for (const holder of [...own, ...(await this.#holders.others())]) {
+      const wanted = ids.filter((id) => !found.has(id))
+      if (wanted.length === 0) break
+      const keys = await this.#holders
+        .askEach(holder, 'readers', wanted)
+        .then((answers) => answers.map(({ readers }) => readers !== undefined && readWrappedKeys(readers)))
+        .catch(() => [])
+      for (const [i, readers] of keys.entries()) if (readers) found.set(wanted[i]!, readers)
+    }
+    return found
   }
 
   /** Ids of all keys of a person. The holders remember that the coming erasure is about this person. */
   async find({ subject, salt }: ErasedPerson): Promise<string[]> {
-    const holders = await this.#holders()
+    const holders = await this.#holders.all()
     if (!holders.includes(this.#kernel.name)) {
       const message = `This node keeps no keys, and must not learn whose keys there are. Ask one of: ${holders.join(', ')}.`
       throw new RefusedError('not-permitted', message)
     }
-    const answers = await this.#askMajority({ find: { subject, salt } }, ({ ids }) => idsFrom(ids))
+    const answers = await this.#holders.majority(async (holder) =>
+      idsFrom((await this.#holders.ask(holder, { find: { subject, salt } })).ids),
+    )
     // A lying holder could name keys of other persons. The record of a key proves whose it is.
     const store = await this.#ownStore()
     for (const { holder, found: ids } of answers)
-      for (const id of ids) if (!(await this.#fetch(store, id, holder))) break
+      for (const id of await store.lacking(ids)) if (!(await this.#fetch(store, id, holder))) break
     return (await store.idsOf(subject)).sort()
   }
 
-  /** The time in the record of each of this node's keys that is not corrupt. */
-  async timesOf(ids: readonly string[]): Promise<Record<string, string>> {
+  /** This node's records, by their ids, except for corrupt ones. */
+  async recordsOf(ids: readonly string[]): Promise<Map<string, KeyRecord>> {
     const store = await this.#ownStore()
-    const times: Record<string, string> = {}
+    const records = new Map<string, KeyRecord>()
     for (const id of ids) {
       const record = await store.readable(id)
-      if (record) times[id] = record.time
+      if (record) records.set(id, record)
     }
-    return times
+    return records
   }
 
   /** Keeps the record of a key that this node lacks. False if the holder does not give it. */
   async #fetch(store: KeyStore, id: string, holder: string): Promise<boolean> {
-    if (await store.has(id)) return true
-    const found = await this.#ask(holder, { get: id })
+    const found = await this.#holders
+      .ask(holder, { get: id })
       .then(({ record }) => (record === undefined ? undefined : readKeyRecord(record)))
       .catch(() => undefined)
     if (!found || keyRecordId(found) !== id) return false
@@ -128,20 +170,28 @@ export class Vault {
     return true
   }
 
-  /** Answers another node, or this one. */
+  /** Answers another node, or this one. Only holders get records, since those name persons. */
   async answer(question: JsonObject, from = this.#kernel.name): Promise<JsonObject> {
+    const seenMs = await this.#decided.lastErasureMs()
     const store = await this.#ownStore()
-    const { keep, readers, get, find, announced, saltsOf, ids } = question
-    if (keep !== undefined) {
-      const record = readKeyRecord(keep)
-      await this.#learnErasures(store, record)
-      return { kept: await store.keep(record) }
-    }
-    if (readers !== undefined) {
-      const record = await store.get(hashOf(readers))
-      return record ? { readers: keyRecordJson(record).readers! } : {}
-    }
-    if (!(await this.#holders()).includes(from))
+    const { keep, readers, more, people, pseudonyms, erasedMs, get, find, announced, saltsOf, ids } = question
+    if (keep !== undefined)
+      return answerEach(keep, more, async (item) => {
+        const record = readKeyRecord(item)
+        if (record.salt === undefined) await this.#learnErasures(store, record)
+        return { kept: await store.keep(record) }
+      })
+    if (readers !== undefined)
+      return answerEach(readers, more, async (id) => {
+        const record = await store.readable(hashOf(id))
+        return record ? { readers: keyRecordJson(record).readers! } : {}
+      })
+    if (Number(erasedMs) > seenMs)
+      throw new ServiceError('unavailable', `${this.#kernel.name} has not seen the last erasure yet.`)
+    if (people !== undefined)
+      return { salts: await store.offer(array(people, '"people"', 1, ITEMS_MAX).map(readPersonInSource)) }
+    if (pseudonyms !== undefined) return { salts: store.saltsInUse(text(pseudonyms, '"pseudonyms"', 1_024)) }
+    if (!(await this.#holders.all()).includes(from))
       throw new RefusedError(
         'not-permitted',
         `${from} keeps no keys, and must not learn whose keys there are.`,
@@ -174,7 +224,8 @@ export class Vault {
     if (!erasure || !(await this.#isHolder())) return
     const { id, keys, untilMs, entry } = erasure
     const store = await this.#ownStore()
-    await store.erase(await this.#subjectOf(erasure), keys, untilMs)
+    const person = await this.#personOf(erasure)
+    await store.erase(person?.subject, keys, untilMs, person?.salt)
     const { outbox, ledger, name, clock, logger } = this.#kernel
     await outbox.record(erasedEvent(id, entry.id, { ledger, node: name, nowMs: clock.now() }))
     logger.info({ erasure: id }, 'the keys of an erased person are destroyed on this node')
@@ -203,12 +254,14 @@ export class Vault {
     const store = await this.#ownStore()
     // A holder that never erased may have been replaced.
     for (const { id } of await this.#decided.erasures()) await this.#forgetIfDone(id)
-    for (const holder of await this.#others()) {
+    for (const holder of await this.#holders.others()) {
       for (let after = ''; !signal.aborted; ) {
-        const ids = await this.#ask(holder, { ids: after })
+        const ids = await this.#holders
+          .ask(holder, { ids: after })
           .then((answer) => idsFrom(answer.ids))
           .catch(() => [])
-        for (const id of ids) if (!signal.aborted) await this.#fetch(store, id, holder)
+        for (const part of inParts(await store.lacking(ids), FETCHES_MAX))
+          if (!signal.aborted) await Promise.all(part.map((id) => this.#fetch(store, id, holder)))
         const last = ids.at(-1)
         // The ids ascend. Otherwise a lying holder could keep this node busy for ever.
         if (last === undefined || last <= after) break
@@ -219,19 +272,6 @@ export class Vault {
 
   async close(): Promise<void> {
     await (await this.#store?.catch(() => undefined))?.close()
-  }
-
-  async #holders(): Promise<readonly string[]> {
-    const rules = await this.#decided.rules()
-    if (rules) return rules.holders
-    const message =
-      'This ledger has no erasure key store: its admins have not named readers and holders yet. See: ' +
-      'qat privacy vault set --help'
-    throw new ServiceError('not-found', message)
-  }
-
-  async #others(): Promise<readonly string[]> {
-    return (await this.#holders()).filter((holder) => holder !== this.#kernel.name)
   }
 
   /** Also true for a former holder that still has its file of keys: it has to erase, too. */
@@ -246,82 +286,24 @@ export class Vault {
     return join(this.#kernel.dir, KEYS_PATH)
   }
 
-  async #ask(holder: string, question: Question): Promise<JsonObject> {
-    return holder === this.#kernel.name
-      ? this.answer({ ...question })
-      : this.#askPeer(holder, question, ANSWER_MS)
-  }
-
-  async #askPeer(holder: string, question: Question, timeoutMs: number): Promise<JsonObject> {
-    const bytes = utf8(JSON.stringify(question))
-    const answer = await this.#kernel.askPeer(holder, FEATURE, bytes, timeoutMs)
-    return object(parseJson(answer, ANSWER_BYTES_MAX), 'The response')
-  }
-
-  /**
-   * Resolves once a majority of the holders has given an answer that `read` accepts.
-   * @param which `same`: only equal answers count, and are returned
-   */
-  async #askMajority<T>(
-    question: Question,
-    read: (answer: JsonObject) => T,
-    which: 'any' | 'same' = 'any',
-  ): Promise<{ readonly holder: string; readonly found: T }[]> {
-    const holders = await this.#holders()
-    const needed = Math.floor(holders.length / 2) + 1
-    const answers: { readonly holder: string; readonly found: T }[] = []
-    const failures: string[] = []
-    const counted = () => {
-      const groups = which === 'any' ? [answers] : Map.groupBy(answers, ({ found }) => found).values()
-      return [...groups].find((group) => group.length >= needed)
-    }
-    await new Promise<void>((resolve) => {
-      for (const holder of holders) {
-        const asked = this.#ask(holder, question)
-          .then(read)
-          .then(
-            (found) => answers.push({ holder, found }),
-            (error: unknown) => failures.push(`${holder}: ${errorMessage(error)}`),
-          )
-        void asked.then(() => {
-          const isOver = answers.length + failures.length === holders.length
-          if (counted() || isOver || failures.length > holders.length - needed) resolve()
-        })
-      }
-    })
-    const enough = counted()
-    if (enough) return enough
-    const message =
-      answers.length >= needed
-        ? `Fewer than ${needed} of ${holders.length} nodes that keep keys have given the same response. ` +
-          `${failures.join(' ')}`
-        : `Only ${answers.length} of ${holders.length} nodes that keep keys have responded, and ` +
-          `${needed} are needed. ${failures.join(' ')}`
-    throw new ServiceError('unavailable', message)
-  }
-
   /**
    * Whose data an erasure is about. A node that was away asks the other holders. Throws if none of them knows it and some do
    * not answer: the follower then tries again.
    */
-  async #subjectOf({ id, keys }: DecidedErasure): Promise<string | undefined> {
+  async #personOf({ id }: DecidedErasure): Promise<ErasedPerson | undefined> {
     const store = await this.#ownStore()
     const own = await store.announced(id)
-    if (own) return own.subject
-    // The record of a key proves whose it is.
-    for (const key of keys) {
-      const record = await store.readable(key)
-      if (record) return record.subject
-    }
+    if (own || this.#erasedByKey.has(id)) return own
     let silent = 0
-    for (const holder of await this.#others()) {
-      const person = await this.#ask(holder, { announced: id })
+    for (const holder of await this.#holders.others()) {
+      const person = await this.#holders
+        .ask(holder, { announced: id })
         .then((answer) => (answer.person === undefined ? undefined : readErasedPerson(answer.person)))
         .catch(() => void silent++)
       // Otherwise a lying holder could have this node destroy the keys of somebody else.
       if (!person || erasureId(person) !== id) continue
       await store.announce(person)
-      return person.subject
+      return person
     }
     if (silent === 0) return undefined
     throw new ServiceError(
@@ -336,10 +318,10 @@ export class Vault {
    */
   async #learnErasures(store: KeyStore, { subject, time }: KeyRecord): Promise<void> {
     if (Date.parse(time) > (await this.#decided.lastErasureMs())) return
-    const others = await this.#others()
+    const others = await this.#holders.others()
     const asked = await Promise.allSettled(
       others.map(async (holder) => {
-        const { salts } = await this.#askPeer(holder, { saltsOf: subject }, SALTS_MS)
+        const { salts } = await this.#holders.ask(holder, { saltsOf: subject }, SALTS_MS)
         return texts(salts, '"salts"', 0, SALTS_MAX, 64)
       }),
     )
@@ -349,11 +331,8 @@ export class Vault {
       throw new ServiceError('unavailable', 'No other holder says whether the person was erased.')
     const salts = new Set(answers.flat())
     for (const salt of salts) {
-      const person = { subject, salt }
-      for (const { keys, untilMs } of await this.#decided.erasures(erasureId(person))) {
-        await store.announce(person)
-        await store.erase(subject, keys, untilMs)
-      }
+      for (const { untilMs } of await this.#decided.erasures(erasureId({ subject, salt })))
+        await store.erase(subject, [], untilMs, salt)
     }
   }
 
@@ -365,7 +344,22 @@ export class Vault {
       this.#store = undefined
       throw error
     })
-    return this.#store
+    const store = await this.#store
+    await this.#erasing.run(() => this.#applyErasures(store))
+    return store
+  }
+
+  /** No answer may have what a final decision has erased. The folder may also be an old copy, from before an erasure. */
+  async #applyErasures(store: KeyStore): Promise<void> {
+    for (const { id, keys, untilMs } of await this.#decided.erasuresAfter(this.#erasures)) {
+      const person = await store
+        .announced(id)
+        .catch((error: unknown) => (error instanceof CorruptKey ? undefined : Promise.reject(error)))
+      const valid = keys.filter(isHash)
+      if ((await store.lacking(valid)).length < valid.length) this.#erasedByKey.add(id)
+      await store.erase(person?.subject, valid, untilMs, person?.salt)
+      this.#erasures++
+    }
   }
 
   async #openStore(): Promise<KeyStore> {
@@ -378,15 +372,27 @@ export class Vault {
           ? 'a corrupt key of the erasure key store was repaired; check the disk'
           : 'a key of the erasure key store is corrupt; the node cannot serve the records under it',
       )
-    const store = await KeyStore.open(kv, slots, onCorrupt).catch(async (error: unknown) => {
+    return KeyStore.open(kv, slots, onCorrupt).catch(async (error: unknown) => {
       await Promise.all([kv.close(), slots.close()])
       throw error
     })
-    // The folder may be an old copy, from before an erasure.
-    for (const { keys, untilMs } of await this.#decided.erasures())
-      await store.erase(undefined, keys, untilMs)
-    return store
   }
+}
+
+async function answerEach(
+  first: Json,
+  more: Json | undefined,
+  answer: (item: Json) => Promise<JsonObject>,
+): Promise<JsonObject> {
+  const [own, ...others] = await Promise.all(
+    [first, ...array(more ?? [], '"more"', 0, ITEMS_MAX)].map(answer),
+  )
+  return { ...own, ...(more !== undefined && { more: others }) }
+}
+
+function readOffer(json: Json): OfferedSalt {
+  const { salt, isUsed } = object(json, 'A salt')
+  return { salt: readSalt(salt), isUsed: isUsed === true }
 }
 
 function idsFrom(ids: Json | undefined): string[] {

@@ -1,7 +1,10 @@
 /** The keys of a person, for an admin who signs their destruction. A faulty holder could name those of somebody else. */
-import { array, formatInstant, instant, type Json, object } from '../../../../src/json.ts'
-import { keyRecordId } from '../../../../src/ledger/key-record.ts'
+
+import { array, formatInstant, instant, type Json, object, text } from '../../../../src/json.ts'
+import { type KeyRecord, keyRecordId } from '../../../../src/ledger/key-record.ts'
+import { readSalt } from '../../../../src/ledger/pseudonym.ts'
 import type { ErasedPerson } from '../../../../src/ledger/vault-decisions.ts'
+import { ATTRIBUTE_BYTES_MAX } from '../../../../src/limits.ts'
 import { printWarning } from '../../../cli/output.ts'
 import type { Asked } from '../../../client/membership/api.ts'
 import { readReply, shortText } from '../../../client/replies.ts'
@@ -13,10 +16,13 @@ import { wrappedKeys } from './wrapped-keys.ts'
 
 type Limited = Asked & { readonly timeout: number }
 
+/** What the admin lacks of a key's record. */
+type Rest = Omit<KeyRecord, 'subject' | 'readers'>
+
 interface Found {
   readonly keys: readonly string[]
   /** By key. Undefined if the node is of an earlier release. */
-  readonly times: ReadonlyMap<string, string> | undefined
+  readonly records: ReadonlyMap<string, Rest> | undefined
 }
 
 /**
@@ -24,13 +30,13 @@ interface Found {
  * all keys of the person anyway.
  */
 export async function keysOfPerson(person: ErasedPerson, asked: Limited): Promise<readonly string[]> {
-  const { keys, times } = readReply(await ask(asked, 'vault.find', { ...person }), foundIn)
+  const { keys, records } = readReply(await ask(asked, 'vault.find', { ...person }), foundIn)
   if (asked.trustNode || keys.length === 0) return keys
-  if (!times) return provenWithoutTimes(person, keys, asked)
-  const readable = keys.filter((key) => times.has(key))
+  if (!records) return provenWithoutTimes(person, keys, asked)
+  const readable = keys.filter((key) => records.has(key))
   const wrapped = await wrappedKeys(asked, readable)
   for (const key of readable) {
-    const record = { subject: person.subject, time: times.get(key)!, readers: wrapped.get(key) ?? [] }
+    const record = { subject: person.subject, ...records.get(key)!, readers: wrapped.get(key) ?? [] }
     if (keyRecordId(record) === key) continue
     const message = `${asked.rpc} names a key that it cannot prove to be this person's. Nothing was signed. Ask another holder.`
     throw new OperationError('verification-failed', message, { key })
@@ -62,10 +68,21 @@ async function provenWithoutTimes(
 }
 
 function foundIn(value: Json): Found {
-  const { keys, times } = object(value, 'The response')
-  const entries = times === undefined ? undefined : Object.entries(object(times, '"times"'))
+  const { keys, times, salted = {} } = object(value, 'The response')
+  const timeOf = (time: Json | undefined) => formatInstant(instant(time, 'A time'))
+  const records = new Map<string, Rest>()
+  for (const [key, time] of Object.entries(object(times ?? {}, '"times"')))
+    records.set(key, { time: timeOf(time) })
+  for (const [key, record] of Object.entries(object(salted, '"salted"'))) {
+    const { time, source, salt } = object(record, 'A key')
+    records.set(key, {
+      time: timeOf(time),
+      source: text(source, '"source"', ATTRIBUTE_BYTES_MAX),
+      salt: readSalt(salt),
+    })
+  }
   return {
     keys: array(keys, '"keys"', 0, Number.MAX_SAFE_INTEGER).map((key) => shortText(key, 'A key')),
-    times: entries && new Map(entries.map(([key, time]) => [key, formatInstant(instant(time, 'A time'))])),
+    records: times === undefined ? undefined : records,
   }
 }

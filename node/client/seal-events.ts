@@ -1,0 +1,118 @@
+/**
+ * Applies rules to the events that a node takes in. Their senders often cannot be told that a rule does not fit, so such an event
+ * gets a substitute, which holds all of it encrypted.
+ */
+import { hash, randomUUID } from 'node:crypto'
+import { FormatError, QatError } from '../../src/errors.ts'
+import { formatInstant, isText, type JsonObject } from '../../src/json.ts'
+import { FILLED_IN_BYTES } from '../../src/ledger/batches.ts'
+import { clearCopies } from '../../src/ledger/clear-copies.ts'
+import { isTimestamp } from '../../src/ledger/timestamp.ts'
+import { ATTRIBUTE_BYTES_MAX, BATCH_PAYLOAD_BYTES_MAX } from '../../src/limits.ts'
+import { type KeyHolders, type KeyOwner, type PersonKey, type PersonKeys, sealEvent } from './seal-keys.ts'
+import { fieldsFor, nodePlanFor, ruleFor, type SealRule } from './seal-rules.ts'
+
+const EVENT_BYTES_MAX = BATCH_PAYLOAD_BYTES_MAX - FILLED_IN_BYTES
+/** As a JSON string. In base64, it still fits into an entry. */
+const ORIGINAL_BYTES_MAX = 28_000
+const HIDDEN = 'encrypted'
+
+export interface SealedEvent {
+  /** Safe to store and to record. */
+  readonly event: JsonObject
+  /** False if it is the given event. */
+  readonly isSealed: boolean
+  /** Why the rule does not fit, without any value. `event` is then the substitute. */
+  readonly fault?: QatError
+}
+
+/** An event that lacks only its key. */
+export interface Draft {
+  readonly owner: KeyOwner
+  readonly fault?: QatError
+  seal(key: PersonKey): SealedEvent
+}
+
+/** Resolves once a majority of the holders has the keys. `holders` is called only if an event needs a key. */
+export async function sealEvents(
+  events: readonly JsonObject[],
+  rules: readonly SealRule[],
+  keys: PersonKeys,
+  holders: () => Promise<KeyHolders>,
+  nowMs = Date.now(),
+): Promise<SealedEvent[]> {
+  const drafts = events.map((event) => draftOf(event, rules, nowMs))
+  const owners = drafts.flatMap((draft) => draft?.owner ?? [])
+  const sealAll = (found: readonly PersonKey[]) => {
+    let next = 0
+    return events.map((event, i) => drafts[i]?.seal(found[next++]!) ?? { event, isSealed: false })
+  }
+  return owners.length === 0 ? sealAll([]) : keys.with(owners, await holders(), sealAll)
+}
+
+/** Undefined if the rules leave the event as it is. */
+export function draftOf(given: JsonObject, rules: readonly SealRule[], nowMs: number): Draft | undefined {
+  const rule = ruleFor(given, rules)
+  if (!rule) return undefined
+  // A ciphertext is bound to the id.
+  const event = { ...given, id: given.id ?? randomUUID() }
+  const source = isText(String(given.source), ATTRIBUTE_BYTES_MAX) ? String(given.source) : 'unknown'
+  const { pseudonym } = rule
+  try {
+    const plan = nodePlanFor(event, [rule])
+    if (!plan) return undefined
+    const seal = (key: PersonKey): SealedEvent => {
+      try {
+        return { event: checkedSize(sealEvent(event, plan.pointers, key)), isSealed: true }
+      } catch (error) {
+        if (!(error instanceof FormatError)) throw error
+        // Other messages quote the names of members.
+        const message = 'A field to be encrypted already contains an encrypted one.'
+        const fault = error.code === 'too-large' ? error : new FormatError('bad-event', message)
+        return substituteFor(event, rule, fault, key)
+      }
+    }
+    return { owner: { subject: plan.dataSubject, source, pseudonym }, seal }
+  } catch (error) {
+    if (!(error instanceof QatError)) throw error
+    const fault = new FormatError('bad-event', error.message)
+    const { dataSubject } = fieldsFor(event, rule)
+    const month = `${source.slice(0, 256).toWellFormed()}-${formatInstant(nowMs).slice(0, 7)}`
+    const owner =
+      dataSubject === undefined ? { subject: month, source } : { subject: dataSubject, source, pseudonym }
+    return { owner, fault, seal: (key) => substituteFor(event, rule, fault, key) }
+  }
+}
+
+function checkedSize(event: JsonObject): JsonObject {
+  if (Buffer.byteLength(JSON.stringify(event)) <= EVENT_BYTES_MAX) return event
+  const message = `With its fields encrypted, the event has more than ${EVENT_BYTES_MAX} bytes. Send smaller values.`
+  throw new FormatError('too-large', message)
+}
+
+function substituteFor(event: JsonObject, rule: SealRule, fault: QatError, key: PersonKey): SealedEvent {
+  const { pointers, dataSubject = '' } = fieldsFor(event, rule)
+  const copies = clearCopies(event, { pointers, dataSubject, pseudonym: true })
+  const hidden = (name: string) =>
+    copies
+      .filter(({ attribute }) => attribute === name)
+      .reduce((value, { text }) => value.replaceAll(text, HIDDEN), String(event[name] ?? 'unknown'))
+  const [id, source, type] = [hidden('id'), hidden('source'), hidden('type')]
+  const isRenamed = id !== event.id || source !== event.source
+  const whole = JSON.stringify(event)
+  let original = whole
+  while (Buffer.byteLength(JSON.stringify(original)) > ORIGINAL_BYTES_MAX)
+    original = original.slice(0, Math.min(ORIGINAL_BYTES_MAX, 0.9 * original.length)).toWellFormed()
+  const substitute = {
+    specversion: '1.0',
+    // The same for a repeated event, and no test for a guess without the salt.
+    id: isRenamed ? hash('sha256', JSON.stringify([key.salt ?? randomUUID(), event.source, event.id])) : id,
+    source,
+    type,
+    subject: 'unknown',
+    ...(typeof event.time === 'string' && isTimestamp(event.time) && { time: event.time }),
+    datacontenttype: 'application/json',
+    data: { unfit: fault.message + (original === whole ? '' : ' Only its beginning is kept.'), original },
+  }
+  return { event: sealEvent(substitute, ['/original'], key), isSealed: true, fault }
+}
