@@ -13,7 +13,7 @@ import { matches } from '../../../src/ledger/pattern.ts'
 import { PAYLOAD_TYPES } from '../../../src/ledger/payload-types.ts'
 import { cloudEvent, DIGESTS, HOUR_MS, Ledger, openIndex, picker, START_MS } from './random-ledger.ts'
 
-const FACETS = ['source', 'type', 'actor', 'outcome', 'phase']
+const FACETS = ['source', 'type', 'actor', 'namedActor', 'outcome', 'phase']
 const SHOP = { sources: ['//shop/*'], types: ['*'] }
 const EVERYTHING = { facets: [...FACETS, 'subject'], facetLimit: 100, histogram: { by: 'phase' } }
 
@@ -32,6 +32,7 @@ function plainScan(
         const subjects = event.id ? [event.subject] : claimsOf(view.entry).map(({ subject }) => subject)
         return {
           ...activity,
+          actor: activity.namedActor ?? activity.reporter,
           source: event.source,
           type: event.type,
           subjects,
