@@ -3,7 +3,7 @@ import { fromBase64 } from '../../src/bytes.ts'
 import { errorMessage } from '../../src/errors.ts'
 import { fields, object } from '../../src/json.ts'
 import { type Block, decodeBlock } from '../../src/ledger/block.ts'
-import { mergeBlocks } from '../../src/ledger/merge-blocks.ts'
+import { lacksGroupSignature, mergeBlocks } from '../../src/ledger/merge-blocks.ts'
 import { decodeSyncAnswer, SYNC_ANSWER_BYTES_MAX, type SyncAnswer } from '../../src/light/sync.ts'
 import { parseTlogProof } from '../../src/notes/tlog-proof.ts'
 import { readReply } from '../client/replies.ts'
@@ -47,6 +47,10 @@ export async function syncFromAny(
       const answer = decodeSyncAnswer(await syncFrom(node, from))
       const shown = answer.blocks.map((bytes) => decodeBlock(bytes, true))
       if (shown.length === 0) continue
+      if (shown.some(lacksGroupSignature)) {
+        onFailure(`${node.rpc} has sent an event without the signature of its group.`)
+        continue
+      }
       blocks = first
         ? blocks.map((block, i) => (shown[i]?.id === block.id ? mergeBlocks(block, shown[i]) : block))
         : shown

@@ -1,5 +1,7 @@
 /** Which blocks with pruned entries a node takes from its peers while it catches up. */
+
 import { deepEqual, equal, ok } from 'node:assert/strict'
+import { randomBytes } from 'node:crypto'
 import { opensslSuite } from '../../node/crypto/openssl.ts'
 import { answerFrom, answerSync } from '../../node/ledger/sync/answer.ts'
 import { Holes } from '../../node/ledger/sync/holes.ts'
@@ -10,6 +12,7 @@ import { type Block, decodeBlock } from '../../src/ledger/block.ts'
 import { type Change, encodeChange } from '../../src/ledger/change.ts'
 import { type Entry, signEntry } from '../../src/ledger/entry.ts'
 import { createGenesis, type Genesis } from '../../src/ledger/genesis.ts'
+import { signGroup } from '../../src/ledger/group.ts'
 import { encodeLeaves, type Hole } from '../../src/ledger/hole.ts'
 import { cosignerName } from '../../src/ledger/membership.ts'
 import { PAYLOAD_TYPES } from '../../src/ledger/payload-types.ts'
@@ -143,6 +146,19 @@ describe('blocks whose old entries were pruned', () => {
     equal(await show('ada', without(old, [0, 1, 2])), undefined, 'one peer counts once')
     equal(await show('fay', without(old, [0, 1])), undefined)
     deepEqual((await show('bob', without(old, [0, 1, 2])))?.bytes, without(old, [0, 1]).bytes)
+  })
+
+  it('get no event from a peer that withholds the signature of its group', async () => {
+    const events = ['x', 'y'].map((id) => utf8(JSON.stringify({ ...EVENT, id })))
+    const { leaves } = await signGroup(events, LEDGER, admin, randomBytes)
+    const block = await blockOn((await emptyStore()).state, leaves, { time: TIME + 1_000 })
+    const pruned = without(block, [0, 1, 2])
+    const show = await newNode()
+    equal(await show('fay', without(block, [1, 2])), undefined)
+    equal(await show('ada', pruned), undefined)
+    deepEqual([...(await show('bob', pruned)).holes.keys()], [0, 1, 2])
+    equal(await show('ada', without(block, [1])), undefined)
+    deepEqual([...(await show('bob', pruned)).holes.keys()], [1])
   })
 
   it('are confirmed by the present validators, and not by a learner or a former validator', async () => {

@@ -8,7 +8,7 @@ import { equalBytes } from '../../../src/bytes.ts'
 import { type Block, decodeBlock } from '../../../src/ledger/block.ts'
 import { encodeLeaves, type Hole } from '../../../src/ledger/hole.ts'
 import type { Membership } from '../../../src/ledger/membership.ts'
-import { mergeBlocks } from '../../../src/ledger/merge-blocks.ts'
+import { lacksGroupSignature, mergeBlocks } from '../../../src/ledger/merge-blocks.ts'
 import { justifies } from '../../../src/ledger/retention-decision.ts'
 import type { Clock } from '../../platform/clock.ts'
 import { Lookahead, type LookaheadPorts } from './lookahead.ts'
@@ -54,6 +54,7 @@ export class Holes {
    */
   async fill(source: BlockSource, blocks: readonly Block[]): Promise<Block[] | undefined> {
     if (blocks.every(({ holes }) => !holes)) return [...blocks]
+    if (blocks.some(lacksGroupSignature)) return undefined
     const members = await this.#lookahead.members(this.#ports.sources())
     const counts = mayConfirm(source, members) && (await this.#areJustified(source, blocks))
     const shown = blocks.map((block): Shown => {
