@@ -27,6 +27,8 @@ export class JoinedCalls {
 
   /** Like `Recorder.record`. The targets of all calls may differ only in their signals. */
   record(events: readonly JsonObject[], call: RecorderCall): Promise<Recorded> {
+    // A pending group is dropped whole if another entry gets one of its events, and only a spool would send the others again.
+    if (call.wait === 'pending' && !this.#spool) return this.#recorder.record(events, undefined, call)
     const { target: _, ...options } = call
     const key = JSON.stringify(options)
     return new Promise((resolve, reject) => {

@@ -15,6 +15,8 @@ export function partsToRetry(
   // Not as a batch: this node may only be behind the others.
   if (code === 'groups-not-active' || rpcCode === RPC_ERRORS['invalid-params'].code)
     return events.map((event) => [event])
+  // It does not fit into the blocks of this ledger.
+  if (facts.blockEntries !== undefined) return halves(events)
   if (code === 'not-permitted') {
     const audiences = [...new Set(events.map((event) => audienceOf(event)))]
     if (audiences.length === 1) return []

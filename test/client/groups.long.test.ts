@@ -117,6 +117,15 @@ describe('events that a client records together', function () {
       }
     })
 
+    it('share no group across calls that end at pending without a spool', async () => {
+      const ledger = await open({ signer: cluster.submitter })
+      const events = eventsOf('hasty', 'aaaaa')
+      const calls = [events.slice(0, 2), events.slice(2)]
+      await Promise.all(calls.map((each) => ledger.record(each, { wait: 'pending' })))
+      await ledger.record(events)
+      assert.deepEqual((await shapesOf('hasty')).sort(), [2, 2, 3, 3, 3])
+    })
+
     it('fill several groups in their order', async () => {
       const receipts = await connections[1].record(eventsOf('many', 'ab'.repeat(200)))
       assert.ok(receipts.every(({ index }, i) => i === 0 || index > receipts[i - 1].index))
