@@ -44,13 +44,14 @@ export const EventList = Type.Array(
       'Events of any sources and types. The node distributes them to entries, and returns a result for each',
   },
 )
-/** The answer for an EventList. */
+
 export const EventLeaves = Type.Array(Type.Unsafe<JsonObject>({ type: 'object' }), {
   minItems: 2,
   maxItems: GROUP_EVENTS_MAX,
   description: 'The event leaves of a signed group, in order. `entry` is then its signature leaf',
 })
 
+/** The answer for an EventList. */
 export const EventAnswers = Type.Object({
   events: Type.Array(
     Type.Union([

@@ -145,6 +145,16 @@ describe('a change of membership', () => {
     checkMajority(remove(lowered, 'ci'), lowered)
   })
 
+  it('makes a block invalid from version 3 on if it lowers the cosigners to half', async () => {
+    const members = put(start, BOB, { adminQuorum: 1 })
+    const change = encodeChange(changeOf(members, { put: BOB }, { cosigners: 1 }))
+    const entry = await signEntry(PAYLOAD_TYPES.change, change, blankSigner(adminSigner))
+    const first = genesisState(await exampleGenesis())
+    const check = (rules) => checkEntry({ ...first, membership: { ...members, rules } }, entry)
+    assert.equal(check(2).length, 1)
+    assert.throws(() => check(3), refused('bad-change'))
+  })
+
   it('puts the next version of the rules in force, one at a time, with the record of any member', () => {
     assert.equal(start.rules, 1)
     const change = changeOf(start, { put: BOB }, { rules: 2 })

@@ -21,7 +21,7 @@ Examples:
     --json
   qat get 42 --event build-17
 
-Events that a node signs for token clients may share an entry.
+Before protocol version 3, several events may share an entry.
 
 With a given or pinned trust policy, the command verifies the entry's content,
 index, block, time and submitter. Without one, it checks only that the content
