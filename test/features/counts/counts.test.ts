@@ -32,7 +32,8 @@ function plainScan(
         const subjects = event.id ? [event.subject] : claimsOf(view.entry).map(({ subject }) => subject)
         return {
           ...activity,
-          actor: activity.namedActor ?? activity.reporter,
+          actor:
+            activity.kind === 'passed gate' ? activity.reporter : (activity.namedActor ?? activity.reporter),
           source: event.source,
           type: event.type,
           subjects,
