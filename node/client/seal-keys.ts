@@ -2,11 +2,11 @@
  * The keys with which a client or a node encrypts. The events of a person share a key for a day, so that a busy sender needs
  * few. A majority of the holders has each key before it is used.
  */
-import { createHmac } from 'node:crypto'
+import { createHmac, createSecretKey, type KeyObject } from 'node:crypto'
 import { fromHex } from '../../src/bytes.ts'
 import { QatError } from '../../src/errors.ts'
 import { exactCanonicalJson } from '../../src/exact-json.ts'
-import { formatInstant, type Json, type JsonObject } from '../../src/json.ts'
+import { formatInstant, type JsonObject } from '../../src/json.ts'
 import { type KeyRecord, newFieldKey, type ReaderGroup } from '../../src/ledger/key-record.ts'
 import { type PersonInSource, pseudonymOf } from '../../src/ledger/pseudonym.ts'
 import { type FieldKey, sealFields, valueAt } from '../../src/ledger/sealed.ts'
@@ -35,7 +35,7 @@ export interface PersonKey {
   readonly salt?: string | undefined
   readonly pseudonym?: string | undefined
   /** Without it, an event with other values under the same id passes for a duplicate. */
-  readonly macKey?: Uint8Array | undefined
+  readonly macKey?: KeyObject | undefined
 }
 
 /** The erasure key store as a sender sees it now. */
@@ -54,7 +54,7 @@ export interface KeyHolders {
 class ErasedMeanwhile extends QatError<'unavailable'> {}
 
 export class PersonKeys {
-  readonly #secret: Uint8Array
+  readonly #secret: KeyObject
   readonly #keys = new Map<string, PersonKey>()
   /** Keys that are on their way to the holders. */
   readonly #pending = new Map<string, Promise<void>>()
@@ -64,7 +64,7 @@ export class PersonKeys {
 
   /** @param secret known only to this sender */
   constructor(secret: Uint8Array = sealing.random(SENDER_SECRET_BYTES)) {
-    this.#secret = secret
+    this.#secret = createSecretKey(secret)
   }
 
   /** Calls `use` with the key of each owner. The keys may be zeroed as soon as it returns. */
@@ -91,13 +91,13 @@ export class PersonKeys {
   }
 
   /** The key of the MACs of a person's values. Nobody can derive it once the salt is erased. */
-  macKey(salt: string): Uint8Array {
-    return Uint8Array.from(createHmac('sha256', this.#secret).update(fromHex(salt)).digest())
+  macKey(salt: string): KeyObject {
+    return createSecretKey(createHmac('sha256', this.#secret).update(fromHex(salt)).digest())
   }
 
   /** New keys are made from then on. */
   forget(): void {
-    for (const key of this.#keys.values()) zero(key)
+    for (const { key } of this.#keys.values()) key.bytes.fill(0)
     this.#keys.clear()
     this.#generation++
   }
@@ -133,7 +133,7 @@ export class PersonKeys {
       if (generation !== this.#generation) return
       for (const { name, found } of made) if (!erased.includes(found.key.id)) this.#keys.set(name, found)
     } finally {
-      for (const { name, found } of made) if (this.#keys.get(name) !== found) zero(found)
+      for (const { name, found } of made) if (this.#keys.get(name) !== found) found.key.bytes.fill(0)
     }
   }
 }
@@ -168,17 +168,11 @@ export function sealEvent(
   const sealed = sealFields(sealing, event, pointers, key)
   if (pseudonym !== undefined) sealed.subject = pseudonym
   if (macKey) {
-    const mac = (...values: Json[]) =>
-      createHmac('sha256', macKey)
-        .update(exactCanonicalJson([event.source!, event.id!, ...values]))
-        .digest('hex')
-        .slice(0, SEAL_MAC_DIGITS)
-    sealed[SEAL_MAC] = mac() + mac(Object.fromEntries(pointers.map((at) => [at, valueAt(event, at)!])))
+    const name = JSON.stringify([event.source, event.id]).slice(1, -1)
+    const values = exactCanonicalJson(Object.fromEntries(pointers.map((at) => [at, valueAt(event, at)!])))
+    const mac = (text: string) =>
+      createHmac('sha256', macKey).update(text).digest('hex').slice(0, SEAL_MAC_DIGITS)
+    sealed[SEAL_MAC] = mac(`[${name}]`) + mac(`[${name},${values}]`)
   }
   return sealed
-}
-
-export function zero({ key, macKey }: PersonKey): void {
-  key.bytes.fill(0)
-  macKey?.fill(0)
 }

@@ -6,6 +6,7 @@ import crypto, {
   createCipheriv,
   createDecipheriv,
   createPublicKey,
+  createSecretKey,
   type KeyObject,
   randomFillSync,
 } from 'node:crypto'
@@ -55,12 +56,13 @@ function nativeKey(publicKey: Uint8Array): KeyObject | undefined {
 export const sealing: SealingSuite = {
   random,
   encrypt(key, nonce, plaintext, associated) {
-    const cipher = createCipheriv(CIPHER, key, nonce).setAAD(associated)
+    // Node takes three times as long with a key that is given as bytes.
+    const cipher = createCipheriv(CIPHER, createSecretKey(key), nonce).setAAD(associated)
     return concat(cipher.update(plaintext), cipher.final(), cipher.getAuthTag())
   },
   decrypt(key, nonce, ciphertext, associated) {
     if (ciphertext.length < TAG_BYTES) return undefined
-    const decipher = createDecipheriv(CIPHER, key, nonce, { authTagLength: TAG_BYTES })
+    const decipher = createDecipheriv(CIPHER, createSecretKey(key), nonce, { authTagLength: TAG_BYTES })
     decipher.setAAD(associated).setAuthTag(ciphertext.subarray(-TAG_BYTES))
     const plaintext = decipher.update(ciphertext.subarray(0, -TAG_BYTES))
     try {

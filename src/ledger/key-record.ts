@@ -59,6 +59,8 @@ const WRAPPED_BYTES = ML_KEM_768.ciphertext + FIELD_KEY_BYTES + TAG_BYTES
 /** Each secret of ML-KEM encrypts one key, so the nonce may be constant. */
 const NONCE = new Uint8Array(12)
 const NOTHING = new Uint8Array(0)
+/** A sender wraps many keys for the same readers. */
+const readerIds = new WeakMap<Uint8Array, string>()
 
 /** Makes a key for the data of one person, and its record. */
 export function newFieldKey(
@@ -92,7 +94,8 @@ export function wrapKey(
   const wrapping = wrappingKey(secret, label)
   const encrypted = suite.encrypt(wrapping, NONCE, key, NOTHING)
   wrapping.fill(0)
-  return { reader: readerKeyId(to.publicKey), wrapped: toBase64(concat(ciphertext, encrypted)) }
+  if (!readerIds.has(to.publicKey)) readerIds.set(to.publicKey, readerKeyId(to.publicKey))
+  return { reader: readerIds.get(to.publicKey)!, wrapped: toBase64(concat(ciphertext, encrypted)) }
 }
 
 /** Undefined if the key was not encrypted for this reader, or by other rules. */

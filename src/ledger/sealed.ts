@@ -12,6 +12,7 @@ import { fields, isObject, type Json, type JsonObject, text } from '../json.ts'
 import { ENTRY_BYTES_MAX } from '../limits.ts'
 
 const LABEL = 'quantum-audit-trail/sealed-field/v1'
+const LABEL_BYTES = utf8(LABEL)
 const MARK = '$sealed'
 /** The name in `data` of a sealed raw record: see raw-record.ts. */
 export const RAW_RECORD = 'rawRecord'
@@ -97,10 +98,12 @@ export function sealValue(
   const padding = new Uint8Array(-json.length & (PADDED_BYTES - 1)).fill(0x20)
   const nonce = suite.random(NONCE_BYTES)
   const place = placeBytes(event, pointer)
-  const encrypted = suite.encrypt(key.bytes, nonce, concat(salt, json, padding), place)
+  // The input of the commitment overlaps the plaintext, and an allocation costs more than a hash.
+  const whole = concat(LABEL_BYTES, salt, json, padding)
+  const encrypted = suite.encrypt(key.bytes, nonce, whole.subarray(LABEL_BYTES.length), place)
   const field: SealedField = {
     key: key.id,
-    commitment: toHex(commitmentOf(salt, json)),
+    commitment: toHex(sha256(whole.subarray(0, whole.length - padding.length))),
     ciphertext: toBase64(concat(nonce, encrypted)),
   }
   return { [MARK]: { ...field } }
@@ -202,7 +205,7 @@ export const isHash = (value: Json | undefined): value is string =>
 
 function commitmentOf(salt: Uint8Array, json: Uint8Array): Uint8Array {
   // In one piece: sha256 would keep a copy of several parts.
-  return sha256(concat(utf8(LABEL), salt, json))
+  return sha256(concat(LABEL_BYTES, salt, json))
 }
 
 /** Binds a ciphertext to its place, so that nobody can copy it into another event and have a reader open it there. */

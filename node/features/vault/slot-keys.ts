@@ -1,5 +1,5 @@
 /** The keys under which a holder encrypts its records, each in a slot of a file that is overwritten in place. */
-import { createHmac } from 'node:crypto'
+import { createHmac, createSecretKey } from 'node:crypto'
 import { concat, fromUtf8, utf8 } from '../../../src/bytes.ts'
 import { QatError } from '../../../src/errors.ts'
 import type { Json } from '../../../src/json.ts'
@@ -95,7 +95,11 @@ export class SlotKeys {
   }
 
   hash(slot: number, text: string): Uint8Array {
-    return new Uint8Array(createHmac('sha256', this.#keyIn(slot)!).update(text).digest())
+    return new Uint8Array(
+      createHmac('sha256', createSecretKey(this.#keyIn(slot)!))
+        .update(text)
+        .digest(),
+    )
   }
 
   async close(): Promise<void> {
