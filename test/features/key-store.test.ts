@@ -160,7 +160,10 @@ describe('the key store of a node', () => {
     assert.deepEqual(await store.announced(erasureId(person)), person)
     const name = Buffer.from(utf8('anna.example'))
     for (const value of kv.map.values()) assert.ok(!Buffer.from(value).includes(name))
-    await store.erase(person.subject, [], Date.parse(at(5)), person.salt)
+    // The announcement may come after the decision.
+    const ids = await store.idsOf(person.subject)
+    await store.erase(undefined, ids, Date.parse(at(5)))
+    await store.erase(person.subject, ids, Date.parse(at(5)), person.salt)
     await store.forget(erasureId(person))
     assert.equal(await store.announced(erasureId(person)), undefined)
     assert.deepEqual(await store.saltsOf('anna.example'), [person.salt])

@@ -293,9 +293,12 @@ export class KeyStore {
     const change = new Change()
     const hash = this.#hash('person', subject)
     const records: KeyRecord[] = []
+    // The salt may become known only after the records are gone.
+    const earlier = await this.#kv.get(key('T', hash))
+    const isRepeated = earlier !== undefined && fromU64(earlier) === untilMs
     // A decision without keys is meant for late ones, and leads to no event. With only salted records, not even a deletion may
     // name the hash: it would stay in the database's log, beside the ids of the keys.
-    if (named.length === 0 || (await this.#idsOf(hash)).length > 0) {
+    if (named.length === 0 || isRepeated || (await this.#idsOf(hash)).length > 0) {
       records.push(...(await this.#drop(change, hash)))
       await this.#refuseUntil(change, hash, untilMs)
       if (salt !== undefined) change.writes.push({ key: key('S', hash, fromHex(salt)), value: NOTHING })

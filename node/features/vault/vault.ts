@@ -141,8 +141,10 @@ export class Vault {
     const answers = await this.#holders.majority(async (holder) =>
       idsFrom((await this.#holders.ask(holder, { find: { subject, salt } })).ids),
     )
-    // A lying holder could name keys of other persons. The record of a key proves whose it is.
     const store = await this.#ownStore()
+    // The majority need not include this node.
+    await store.announce({ subject, salt })
+    // A lying holder could name keys of other persons. The record of a key proves whose it is.
     for (const { holder, found: ids } of answers)
       for (const id of await store.lacking(ids)) if (!(await this.#fetch(store, id, holder))) break
     return (await store.idsOf(subject)).sort()
