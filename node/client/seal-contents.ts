@@ -4,7 +4,7 @@
  */
 
 import { join } from 'node:path'
-import { errorMessage, QatError } from '../../src/errors.ts'
+import { errorCode, errorMessage, QatError } from '../../src/errors.ts'
 import type { JsonObject } from '../../src/json.ts'
 import { FILLED_IN_BYTES, inRuns } from '../../src/ledger/batches.ts'
 import type { SealPlan } from '../../src/ledger/clear-copies.ts'
@@ -181,6 +181,10 @@ async function sealPseudonymous(
         new Map(plans.map(({ event, pointers }, i) => [event, sealEvent(event, pointers, found[i]!)])),
     )
   } catch (cause) {
+    if (errorCode(cause) === 'method-not-found') {
+      const message = 'Nothing was recorded: the node is too old for pseudonyms. Upgrade it and all holders.'
+      throw new OperationError('refused', message, {}, { cause })
+    }
     if (classify(cause) !== 'unavailable') throw cause
     const message =
       'Nothing was recorded or spooled: a pseudonym needs a node and a majority of the holders. Send the events again ' +

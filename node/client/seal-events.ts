@@ -6,15 +6,17 @@ import { hash, randomUUID } from 'node:crypto'
 import { FormatError, QatError } from '../../src/errors.ts'
 import { formatInstant, isText, type JsonObject } from '../../src/json.ts'
 import { FILLED_IN_BYTES } from '../../src/ledger/batches.ts'
-import { clearCopies } from '../../src/ledger/clear-copies.ts'
+import { clearCopies, type SealPlan } from '../../src/ledger/clear-copies.ts'
 import { isTimestamp } from '../../src/ledger/timestamp.ts'
 import { ATTRIBUTE_BYTES_MAX, BATCH_PAYLOAD_BYTES_MAX } from '../../src/limits.ts'
 import { type KeyHolders, type KeyOwner, type PersonKey, type PersonKeys, sealEvent } from './seal-keys.ts'
-import { fieldsFor, nodePlanFor, ruleFor, type SealRule } from './seal-rules.ts'
+import { fieldsFor, nodePlanFor, ruleFor, type SealRule, withoutCopies } from './seal-rules.ts'
 
 const EVENT_BYTES_MAX = BATCH_PAYLOAD_BYTES_MAX - FILLED_IN_BYTES
 /** As a JSON string. In base64, it still fits into an entry. */
 const ORIGINAL_BYTES_MAX = 28_000
+/** What encryption adds to a value, at least. */
+const FIELD_BYTES_MIN = 250
 const HIDDEN = 'encrypted'
 
 export interface SealedEvent {
@@ -59,7 +61,7 @@ export function draftOf(given: JsonObject, rules: readonly SealRule[], nowMs: nu
   const source = isText(String(given.source), ATTRIBUTE_BYTES_MAX) ? String(given.source) : 'unknown'
   const { pseudonym } = rule
   try {
-    const plan = nodePlanFor(event, [rule])
+    const plan = nodePlanFor(event, [rule], boundedPlan)
     if (!plan) return undefined
     const seal = (key: PersonKey): SealedEvent => {
       try {
@@ -75,7 +77,7 @@ export function draftOf(given: JsonObject, rules: readonly SealRule[], nowMs: nu
     return { owner: { subject: plan.dataSubject, source, pseudonym }, seal }
   } catch (error) {
     if (!(error instanceof QatError)) throw error
-    const fault = new FormatError('bad-event', error.message)
+    const fault = error instanceof FormatError ? error : new FormatError('bad-event', error.message)
     const { dataSubject } = fieldsFor(event, rule)
     const month = `${source.slice(0, 256).toWellFormed()}-${formatInstant(nowMs).slice(0, 7)}`
     const owner =
@@ -84,19 +86,36 @@ export function draftOf(given: JsonObject, rules: readonly SealRule[], nowMs: nu
   }
 }
 
-function checkedSize(event: JsonObject): JsonObject {
-  if (Buffer.byteLength(JSON.stringify(event)) <= EVENT_BYTES_MAX) return event
+/** The work grows with the square of the size, so an event that cannot fit is refused first. */
+function boundedPlan(event: JsonObject, plan: SealPlan): SealPlan {
+  const whole = withoutCopies(checkedSize(event, plan.pointers.length), plan)
+  if (whole !== plan) checkedSize(event, whole.pointers.length)
+  return whole
+}
+
+/** @param fields those that have yet to be encrypted */
+function checkedSize(event: JsonObject, fields = 0): JsonObject {
+  if (Buffer.byteLength(JSON.stringify(event)) + fields * FIELD_BYTES_MIN <= EVENT_BYTES_MAX) return event
   const message = `With its fields encrypted, the event has more than ${EVENT_BYTES_MAX} bytes. Send smaller values.`
   throw new FormatError('too-large', message)
 }
 
 function substituteFor(event: JsonObject, rule: SealRule, fault: QatError, key: PersonKey): SealedEvent {
   const { pointers, dataSubject = '' } = fieldsFor(event, rule)
-  const copies = clearCopies(event, { pointers, dataSubject, pseudonym: true })
-  const hidden = (name: string) =>
-    copies
-      .filter(({ attribute }) => attribute === name)
-      .reduce((value, { text }) => value.replaceAll(text, HIDDEN), String(event[name] ?? 'unknown'))
+  const kept = Object.fromEntries(
+    ['id', 'source', 'type'].map((name) => [
+      name,
+      String(event[name] ?? 'unknown').slice(0, ATTRIBUTE_BYTES_MAX),
+    ]),
+  )
+  const copies = clearCopies(event, { pointers, dataSubject, pseudonym: true }, kept)
+  // A mark first, because a short value may also occur in the replacement.
+  const hidden = (name: string) => {
+    const texts = new Set(copies.flatMap(({ attribute, text }) => (attribute === name ? [text] : [])))
+    const longestFirst = [...texts].sort((a, b) => b.length - a.length)
+    const marked = longestFirst.reduce((value, text) => value.replaceAll(text, '\0'), kept[name]!)
+    return marked.replaceAll('\0', HIDDEN)
+  }
   const [id, source, type] = [hidden('id'), hidden('source'), hidden('type')]
   const isRenamed = id !== event.id || source !== event.source
   const whole = JSON.stringify(event)

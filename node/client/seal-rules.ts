@@ -5,7 +5,7 @@
  *     [{ "source": "//shop*", "type": "shop.order.*", "seal": ["data.email"], "dataSubject": "data.customer" }]
  */
 import { resolve } from 'node:path'
-import { FormatError } from '../../src/errors.ts'
+import { FormatError, QatError } from '../../src/errors.ts'
 import { SpelledNumber } from '../../src/exact-json.ts'
 import { array, fields, isObject, isText, type Json, type JsonObject, text } from '../../src/json.ts'
 import { clearCopies, type SealPlan } from '../../src/ledger/clear-copies.ts'
@@ -90,8 +90,13 @@ export function ruleFor(event: JsonObject, rules: readonly SealRule[]): SealRule
 /**
  * What the first matching rule demands. Undefined if there is nothing to seal. Throws a QatError, which quotes no value, if the
  * rule does not fit the event.
+ * @param complete looks for copies of the values, which can take long in a large event
  */
-export function planFor(event: JsonObject, rules: readonly SealRule[]): SealPlan | undefined {
+export function planFor(
+  event: JsonObject,
+  rules: readonly SealRule[],
+  complete = withoutCopies,
+): SealPlan | undefined {
   const rule = ruleFor(event, rules)
   if (!rule) return undefined
   const { pointers, dataSubject } = fieldsFor(event, rule)
@@ -101,7 +106,7 @@ export function planFor(event: JsonObject, rules: readonly SealRule[]): SealPlan
     if (isDone) return undefined
   }
   if (dataSubject !== undefined)
-    return withoutCopies(event, { pointers, dataSubject, ...(pseudonym && { pseudonym }) })
+    return complete(event, { pointers, dataSubject, ...(pseudonym && { pseudonym }) })
   const message =
     `A rule encrypts fields of this event, but ${dotted(rule.dataSubject)} does not name the person. ` +
     'Give the id there as a number or a line of text, or limit the rule by "source" and "type".'
@@ -109,15 +114,29 @@ export function planFor(event: JsonObject, rules: readonly SealRule[]): SealPlan
 }
 
 /** As `planFor`. A node also gets events whose fields no rule can reach, and those that it has replaced before. */
-export function nodePlanFor(event: JsonObject, rules: readonly SealRule[]): SealPlan | undefined {
+export function nodePlanFor(
+  event: JsonObject,
+  rules: readonly SealRule[],
+  complete = withoutCopies,
+): SealPlan | undefined {
   const { data, data_base64: bytes } = event
   if (isObject(data) && isSealed(data.original) && Object.keys(data).sort().join() === 'original,unfit')
     return undefined
   if ((typeof data !== 'string' && typeof bytes !== 'string') || !ruleFor(event, rules))
-    return planFor(event, rules)
+    return planFor(event, rules, complete)
   const message =
     'A rule encrypts fields of this event, but its data is text or base64. Send it as a JSON object.'
   throw new FormatError('bad-event', message)
+}
+
+/** Whether a node would encrypt any of the event. */
+export function hasClearFields(event: JsonObject, rules: readonly SealRule[]): boolean {
+  try {
+    return nodePlanFor(event, rules, (_, plan) => plan) !== undefined
+  } catch (error) {
+    if (error instanceof QatError) return true
+    throw error
+  }
 }
 
 /** The plan for fields that the caller has named. It includes their other spellings. Throws FormatError. */
@@ -145,7 +164,7 @@ export function fieldsFor(
 }
 
 /** With a pseudonym, other fields of the data that repeat a value are sealed, too. Any other copy is an error. */
-function withoutCopies(event: JsonObject, plan: SealPlan): SealPlan {
+export function withoutCopies(event: JsonObject, plan: SealPlan): SealPlan {
   const copies = clearCopies(event, plan)
   if (copies.length === 0) return plan
   const place = copies.find(({ pointer }) => !(plan.pseudonym && pointer))?.attribute

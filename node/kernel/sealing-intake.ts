@@ -7,8 +7,8 @@ import { unfill } from '../../src/ledger/filled-in.ts'
 import { eventLeavesOf } from '../../src/ledger/group.ts'
 import { maySpeak } from '../../src/ledger/pattern.ts'
 import { PAYLOAD_TYPES } from '../../src/ledger/payload-types.ts'
-import { draftOf, type SealedEvent } from '../client/seal-events.ts'
-import { ruleFor, type SealRule, sealsSource } from '../client/seal-rules.ts'
+import type { SealedEvent } from '../client/seal-events.ts'
+import { hasClearFields, ruleFor, type SealRule, sealsSource } from '../client/seal-rules.ts'
 import type { Kernel } from './kernel.ts'
 import type { Intake } from './service.ts'
 
@@ -46,7 +46,7 @@ function refuseClearText(entry: Entry, rules: readonly SealRule[]): void {
   if (rules.length === 0 || !entry.claims.some(({ source, type }) => ruleFor({ source, type }, rules))) return
   for (const { envelope } of entry.leaves ? eventLeavesOf(entry) : [entry]) {
     if (envelope.payloadType !== PAYLOAD_TYPES.event && envelope.payloadType !== PAYLOAD_TYPES.batch) continue
-    if (!decodeExactEvents(envelope.payload).some((event) => draftOf(event, rules, 0))) continue
+    if (!decodeExactEvents(envelope.payload).some((event) => hasClearFields(event, rules))) continue
     const message =
       'The rules in "vault.rules" of this node encrypt fields that a signed event has in clear text. ' +
       'Give the sender the same rules, with --seal-rules or "sealRules".'

@@ -43,11 +43,13 @@ const ROWS: readonly string[] = ['/before', '/after']
 const WORDS = /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|\d+(?:[.:]\d+)+|\d{4}-\d\d-\d\d|[\p{L}\p{N}]+/gu
 const COMMON: readonly string[] = ['yes', 'none', 'null', 'true', 'n/a']
 
-export function clearCopies(event: JsonObject, plan: SealPlan): ClearCopy[] {
+/** @param searched the members of the event in which to look */
+export function clearCopies(event: JsonObject, plan: SealPlan, searched: JsonObject = event): ClearCopy[] {
   const secrets = secretsOf(event, plan)
   const copies: ClearCopy[] = []
+  const sealed = new Set(plan.pointers)
   const filled = filledIn(event)
-  for (const [attribute, value] of Object.entries(event)) {
+  for (const [attribute, value] of Object.entries(searched)) {
     if (UNCHECKED.includes(attribute) || (plan.pseudonym && attribute === 'subject')) continue
     const other = filled.includes(attribute) ? 'serial' : 'free'
     const place = Object.hasOwn(ATTRIBUTES, attribute) ? ATTRIBUTES[attribute]! : other
@@ -57,7 +59,7 @@ export function clearCopies(event: JsonObject, plan: SealPlan): ClearCopy[] {
   }
 
   const visit = (value: Json | undefined, pointer: string): void => {
-    if (plan.pointers.includes(pointer) || isSealed(value)) return
+    if (sealed.has(pointer) || isSealed(value)) return
     let found: Secret | undefined
     if (Array.isArray(value) || isObject(value)) {
       for (const [name, item] of Object.entries(value)) {
@@ -67,14 +69,14 @@ export function clearCopies(event: JsonObject, plan: SealPlan): ClearCopy[] {
     } else found = secrets.find((secret) => isInData(secret, value, pointer, plan))
     if (found) copies.push({ attribute: 'data', pointer, text: found.text })
   }
-  visit(event.data, '')
+  visit(searched.data, '')
   return copies
 }
 
 function secretsOf(event: JsonObject, { pointers, dataSubject, pseudonym }: SealPlan): Secret[] {
   const secrets: Secret[] = []
   const visit = (value: Json | undefined, pointer: string, kind: Secret['kind']): void => {
-    if (Array.isArray(value)) for (const item of value) visit(item, pointer, kind)
+    if (Array.isArray(value)) for (const item of new Set(value)) visit(item, pointer, kind)
     else if (isObject(value))
       for (const [name, item] of Object.entries(value)) visit(item, `${pointer}/${name}`, 'part')
     else {

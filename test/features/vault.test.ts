@@ -13,6 +13,7 @@ import { Decided } from '../../node/features/vault/decided.ts'
 import { vaultMethods } from '../../node/features/vault/methods.ts'
 import { NodeSealer } from '../../node/features/vault/sealer.ts'
 import { Vault } from '../../node/features/vault/vault.ts'
+import { EventRecorder, type RecorderPorts } from '../../node/kernel/event-recorder.ts'
 import type { Kernel, Kv } from '../../node/kernel/kernel.ts'
 import type { FeedItem } from '../../node/kernel/service.ts'
 import { createMeters } from '../../node/platform/metrics.ts'
@@ -32,6 +33,7 @@ import {
 import { scratch } from '../cli/run-qat.ts'
 import { assertNames } from '../support/documented-methods.ts'
 import { memoryKv } from '../support/memory-kv.ts'
+import { SourceHost } from '../support/source-host.ts'
 
 const NODES = ['ada', 'bob', 'cai']
 const GROUP = { name: 'auditors', publicKey: readerKeyFromSeed(new Uint8Array(64).fill(7)).publicKey }
@@ -217,6 +219,7 @@ describe('the vault', () => {
       [{ patient, after }, { id: `read-${patient}` }, /appears in "id"/, /^person:/],
       [{ patient, after }, { source: `/ward/${patient}` }, /appears in "source"/, /^person:/],
       [{ patient, after }, { partitionkey: patient }, /appears in "partitionkey"/, /^person:/],
+      [{ patient, after, seen: Array(1_000).fill(patient) }, {}, /has more than/, /^person:/],
       [{ patient, after: after.repeat(9_000) }, {}, /Only its beginning is kept/, /^person:/],
     ]
     for (const [data, attributes, cause, subject] of cases) {
@@ -228,6 +231,28 @@ describe('the vault', () => {
       assert.ok(repeats((await sealed(sealerOn('ada'), data, attributes)).event, event))
       assert.deepEqual(await sealerOn('ada').sealEvents([event]), [{ event, isSealed: false }])
     }
+  })
+
+  it('lets a source record other values under the same id, each once', async () => {
+    const [host, sealer] = [new SourceHost(), sealerOn('dot')]
+    const ports = { ...host.kernel, sealEvents: sealer.sealEvents.bind(sealer) } as RecorderPorts
+    const recorder = new EventRecorder(ports, { name: 'ward', sources: ['*'], types: ['*'] })
+    const event = {
+      specversion: '1.0',
+      source: '/ward',
+      id: '1',
+      type: 'data.updated',
+      datacontenttype: 'application/json',
+    }
+    for (const after of [1, 2, 3, 2, 3, 1])
+      await recorder.record(
+        [{ event: { ...event, data: { patient: 'anna', after } } }],
+        new AbortController().signal,
+      )
+    assert.deepEqual(
+      host.events().map((each) => sealedFields(each).length),
+      [2, 2, 2],
+    )
   })
 
   it('keeps and gets many keys at holders that take one for each question', async () => {

@@ -8,7 +8,7 @@ import type { Pass } from '../../node/plugin/source.ts'
 import { toBase64, utf8 } from '../../src/bytes.ts'
 import { errorMessage, RefusedError } from '../../src/errors.ts'
 import type { JsonObject } from '../../src/json.ts'
-import { readEvent } from '../../src/ledger/event.ts'
+import { readEvent, repeats } from '../../src/ledger/event.ts'
 import { checkedRaw } from './checked-raw.ts'
 import { ManualClock } from './manual-clock.ts'
 import { memoryKv } from './memory-kv.ts'
@@ -83,7 +83,7 @@ export class SourceHost {
     }
     const recorded = this.#ledger.get(nameOf(event))
     if (!recorded) return undefined
-    if (JSON.stringify(recorded) === JSON.stringify(event)) return { duplicate: true }
+    if (repeats(event, recorded)) return { duplicate: true }
     return { error: new RefusedError('event-conflict', 'Another content.', { id: nameOf(event) }) }
   }
 }

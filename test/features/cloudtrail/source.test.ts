@@ -34,6 +34,7 @@ describe('the recorder of a trail', () => {
           const rawRecord = `${event.id} ${randomUUID()} ${text}`
           return { ...event, data: { ...(event.data as JsonObject), rawRecord } }
         },
+        sealEvents: async (events) => events.map((event) => ({ event, isSealed: false })),
         intake: {
           checkEvents: async () => [],
           submitEvents: async (events: readonly JsonObject[]): Promise<EventAnswer[]> => {
