@@ -15,7 +15,7 @@ import type { CompleteList, CompleteQuestion } from './reader-types.ts'
 
 /** Times are in ms since 1970, and `to` is the first one after the period. */
 export interface Asked {
-  /** One, or one for each type of a kind. */
+  /** One, or one for each type of a kind or pseudonym of a person. */
   readonly questions: readonly Question[]
   readonly from: number
   readonly to: number | undefined
@@ -32,6 +32,12 @@ export function askedOf({ from, to, ...conditions }: CompleteQuestion): Asked {
   }
   if (period.to !== undefined && period.to <= period.from) throw unanswerable('Its period is empty.')
   return { questions, ...period }
+}
+
+/** The same question for each of a person's pseudonyms, of which there is at least one. */
+export function askedAbout(pseudonyms: readonly string[], question: CompleteQuestion): Asked {
+  const each = pseudonyms.toSorted().map((subject) => askedOf({ ...question, subject }))
+  return { ...each[0]!, questions: each.flatMap(({ questions }) => questions) }
 }
 
 function questionsOf({ source, type, kind, subject, submitter }: CompleteQuestion): Question[] {

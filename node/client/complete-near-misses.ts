@@ -2,6 +2,7 @@
 import { sha256 } from '../../src/crypto/hash.ts'
 import { errorCode } from '../../src/errors.ts'
 import { decodePostings, pairInKey } from '../../src/ledger/epoch-rows.ts'
+import { isPseudonym } from '../../src/ledger/pseudonym.ts'
 import { type Listed, listEpoch } from '../../src/light/complete.ts'
 import type { CompleteFile, EpochProof, GivenRow } from '../../src/light/complete-file.ts'
 import { kindOfType, questionsOfKind } from '../../src/light/complete-kinds.ts'
@@ -15,7 +16,7 @@ const EXAMPLES_MAX = 3
 
 /**
  * Adds only keys and digests, and only if a wider question lists more entries in the period. Throws ProofError or FormatError.
- * @param file its questions differ only in their types
+ * @param file its questions differ only in their types or pseudonyms
  * @param hasNames whether the node answers questions for the name of a subject
  */
 export async function withNearMisses(
@@ -25,6 +26,8 @@ export async function withNearMisses(
   hasNames: boolean,
 ): Promise<CompleteFile> {
   const first = file.questions[0]!
+  // A pseudonym has no versions, and further rows would be about other people.
+  if (isPseudonym(first.subject)) return file
   const { subject: _subject, subjectName: _name, ...rest } = first
   const [kind, other] = [kindOfType(first.type), hasNames ? otherSubject(first) : undefined]
   const wider = [first, ...(other ? [{ ...rest, ...other }] : [])].flatMap((each) =>

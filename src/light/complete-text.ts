@@ -1,6 +1,7 @@
 /** Puts the question of a proof of completeness into words, the same way in the terminal and in the page. */
 import { formatInstant } from '../json.ts'
 import { PAYLOAD_TYPES } from '../ledger/payload-types.ts'
+import { isPseudonym } from '../ledger/pseudonym.ts'
 import type { Inquiry } from './complete-file.ts'
 import { kindAsked, kindOfType, type ProvableKind } from './complete-kinds.ts'
 import type { Question } from './complete-question.ts'
@@ -42,11 +43,17 @@ export function describeQuestions(questions: readonly Question[]): string[] {
     : questions.map((each) => describeQuestion(each))
 }
 
+const PSEUDONYM_LIMITS = [
+  'that the person has no other pseudonym. That rests on the key holders, and on whoever made the proof.',
+  "anything about events that were recorded without the person's pseudonym, or before an erasure of the person.",
+]
+
 /**
  * What a reader may wrongly take the list to prove. Each text continues "It does not prove". They depend only on the
  * questions, because a sender can leave out the rows that show a near miss.
  */
 export function limitsOf(questions: readonly Question[]): string[] {
+  if (questions.every(({ subject }) => isPseudonym(subject))) return [...PSEUDONYM_LIMITS]
   const asked = kindAsked(questions)
   if (!asked && questions.length > 1) return []
   const { type, subject, subjectName } = asked?.conditions ?? questions[0]!

@@ -36,7 +36,16 @@ export const GUIDES: readonly Guide[] = [
       'node qat-verify.mjs': `node '${ROOT}/dist/qat-verify.mjs' web.html --policy .devnet/policy`,
     },
   },
-  { file: 'docs/guides/completeness.md', role: 'reader' },
+  {
+    file: 'docs/guides/completeness.md',
+    role: 'reader',
+    // These ledgers have no pseudonyms. test/application runs the commands with some.
+    instead: {
+      'qat query --data-subject': '',
+      'qat prove --complete --data-subject': '',
+      'qat verify list.zip': '',
+    },
+  },
   {
     file: 'docs/guides/long-term.md',
     role: 'reader',

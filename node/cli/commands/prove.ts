@@ -11,7 +11,7 @@ import { policySequence } from '../../../src/light/next-policy.ts'
 import { proofAsOf, verifyBundle } from '../../../src/light/verify.ts'
 import { asOfText } from '../../../src/light/view-age.ts'
 import { parsePolicy, printPolicy } from '../../../src/notes/policy.ts'
-import { askedOf, completeListOf } from '../../client/complete-asked.ts'
+import { askedAbout, askedOf, completeListOf } from '../../client/complete-asked.ts'
 import { fetchProof, type ProofRequest } from '../../client/fetch-proof.ts'
 import { NODE_PLATFORM } from '../../client/node-platform.ts'
 import { pinnedPolicyOf } from '../../client/pinned-policies.ts'
@@ -27,17 +27,22 @@ import { factSheet } from '../../platform/text.ts'
 import { readCheckpointFile } from '../long-term-files.ts'
 import { rpcOption, timeoutOption, tokenOption } from '../options.ts'
 import { printJson, printStatus, printText, printWarning } from '../output.ts'
+import { addPersonOptions, type FoundPerson, findPerson } from '../person-options.ts'
+import {
+  checkPersonProof,
+  discloseProof,
+  type PersonProofOptions,
+  personArguments,
+  personNote,
+} from '../person-proof.ts'
 import { formOf, refuseExisting, writeProof } from '../proof-writer.ts'
 import { completeWarnings, limitsText, questionArguments, questionFacts } from '../text/complete.ts'
 import { checkRange, fromTime, toTime } from '../time-options.ts'
 import { entryName } from './get.ts'
 import { type QueryOptions, queryOf } from './query.ts'
 
-interface Options extends QueryOptions {
-  readonly out: string
+interface Options extends QueryOptions, PersonProofOptions {
   readonly blocks?: BlockRange
-  readonly complete?: true
-  readonly kind?: string
   readonly listOnly?: true
   readonly renew?: string
   readonly at?: string
@@ -54,6 +59,8 @@ Examples:
     --out audit.html --policy policy
   qat prove --complete --kind deployment --subject 'web@*' \\
     --from 2026-11 --to 2026-11 --out november.html
+  qat prove --complete --data-subject 4711 --reader-key privacy.key \\
+    --from 2026-01 --to 2026-12 --out list.zip --disclosure list.json
   qat prove --blocks 100..110 --out blocks.zip --policy policy
   qat prove 42 --at saved.checkpoint --out proof
   qat prove --renew old.zip --time-stamp --out new.zip
@@ -71,6 +78,10 @@ the list may be empty. The subject must be exact, or NAME@* for all versions.
 --submitter must name a present or former submitter, not an admin or a token.
 Without --to, the period ends now. It needs the right to read everything.
 Without --complete, a node can leave entries out, except from a block range.
+
+--data-subject proves the list for each pseudonym that the key holders name. The
+proof has neither the id nor decrypted values. --disclosure writes those to a
+separate file for the person. Without events, there is no proof.
 
 With --policy, the proof also contains the membership changes since that policy,
 so that it verifies against it.
@@ -96,7 +107,7 @@ the previous validators. Verifiers need a policy from before that change, or a
 proof exported after the next entry.`
 
 export function addProveCommand(program: Command): void {
-  program
+  const command = program
     .command('prove')
     .argument('[id...]', 'ids of entries (64 hex digits) or their indexes')
     .description('write the proof of one or more entries')
@@ -115,6 +126,11 @@ export function addProveCommand(program: Command): void {
     )
     .option('--to <time>', 'prove all entries recorded at this time or earlier', toTime)
     .option('--complete', 'also prove that no other entry matches the filter')
+  addPersonOptions(command, 'with --complete: prove all events about the person with this id')
+    .option(
+      '--disclosure <file>',
+      'with --data-subject: new file for "qat verify --disclosed", with the decrypted values',
+    )
     .option(
       '--kind <kind>',
       'with --complete: prove all entries of this kind, from any connector: deployment',
@@ -140,7 +156,9 @@ export function addProveCommand(program: Command): void {
 
 async function prove(spelled: readonly string[], options: Options): Promise<void> {
   const { out, policy: policyPath, timeStamp } = options
-  const request = await requestOf(spelled, options)
+  await checkPersonProof(options)
+  const person = await findPerson(options)
+  const request = await requestOf(spelled, options, person)
   await refuseExisting(out)
   const path = policyPath ?? (await pinnedPolicyOf(await ledgerOf(options)))?.path
   const trusted = path === undefined ? undefined : await readFollowingPolicy(path)
@@ -177,6 +195,7 @@ async function prove(spelled: readonly string[], options: Options): Promise<void
     renew,
     (method, params) => ask(options, method, params),
   )
+  if (person) await discloseProof(person, { leaves, complete }, options)
   const { proven } = leaves.at(-1)!
   const asOf = proofAsOf(proven, Date.now())!
   const warnings = warningsIn(files, { leaves, complete })
@@ -193,6 +212,7 @@ async function prove(spelled: readonly string[], options: Options): Promise<void
       out,
       dir: out, // the name of `out` in the first release
       files: Object.keys(files),
+      ...(options.disclosure !== undefined && { disclosure: options.disclosure }),
       ...(complete && { complete: completeListOf(complete) }),
       asOf,
       warnings,
@@ -213,14 +233,19 @@ async function prove(spelled: readonly string[], options: Options): Promise<void
     ['Checkpoint', at && `${options.at}, of ${at.size} leaves`],
     ['Time stamp', unchecked && 'included; "qat verify --tsa-roots" verifies it'],
     ['Proof', formOf(out) === 'html' ? out : `${out} (${Object.keys(files).join(', ')})`],
+    ['Disclosure', person && personNote(options)],
   ])
   const caveats = complete ? [...limitsText(complete), DISCLOSED] : 'query' in request ? [NOT_COMPLETE] : []
-  const question = complete ? questionArguments(complete) : ''
+  const question = complete ? (personArguments(complete, options) ?? questionArguments(complete)) : ''
   printText([sheet, ...caveats, nextStep(options, path) + question].join('\n\n'))
 }
 
 /** Throws OperationError `usage` unless the options select entries in exactly one way. */
-async function requestOf(spelled: readonly string[], options: Options): Promise<ProofRequest> {
+async function requestOf(
+  spelled: readonly string[],
+  options: Options,
+  person: FoundPerson | undefined,
+): Promise<ProofRequest> {
   const names = spelled.map(entryName)
   const { source, type, subject, submitter, from, to, blocks, renew: old, complete, listOnly } = options
   if (options.kind !== undefined && !complete) throw new OperationError('usage', '--kind needs --complete.')
@@ -233,7 +258,11 @@ async function requestOf(spelled: readonly string[], options: Options): Promise<
   }
   if (listOnly && !complete) throw new OperationError('usage', '--list-only needs --complete.')
   checkRange(from, to)
-  if (complete) return { complete: askedOf(options), isListOnly: listOnly === true }
+  if (complete)
+    return {
+      complete: person ? askedAbout(person.pseudonyms, options) : askedOf(options),
+      isListOnly: listOnly === true,
+    }
   if (old !== undefined) return { renew: (await readProof(old)).files }
   return blocks ? { blocks } : isQuery ? { query: queryOf(options) } : { names }
 }

@@ -3,6 +3,9 @@
 import { type Command, Option } from 'commander'
 import { errorMessage } from '../../../src/errors.ts'
 import type { JsonObject } from '../../../src/json.ts'
+import { envelopeFromJson } from '../../../src/ledger/dsse.ts'
+import { decodeExactEvents } from '../../../src/ledger/entry-events.ts'
+import { disclosuresByEvent } from '../../../src/light/disclosures.ts'
 import { INDEX_MAX } from '../../../src/limits.ts'
 import { claimsOf, type EntryFilter } from '../../api/entry-filter.ts'
 import { eventRangeOf, matchingEvents } from '../../api/query-match.ts'
@@ -19,8 +22,16 @@ import {
   wholeNumber,
 } from '../options.ts'
 import { endWithReader, printJson, printText } from '../output.ts'
+import {
+  addPersonOptions,
+  type FoundPerson,
+  findPerson,
+  type PersonOptions,
+  valuesOf,
+} from '../person-options.ts'
 import { policyOption, type ReadTarget, readEntries, sayVerified } from '../read-entries.ts'
 import { ENTRY_COLUMNS, entryCells, entryJson } from '../text/entry.ts'
+import { isAbout, personText } from '../text/person.ts'
 import { checkRange, fromTime, toTime } from '../time-options.ts'
 
 export interface QueryOptions extends RpcOptions, ReadTarget, EntryFilter {
@@ -34,7 +45,7 @@ export interface QueryOptions extends RpcOptions, ReadTarget, EntryFilter {
   readonly text?: readonly string[]
 }
 
-interface Options extends QueryOptions {
+interface Options extends QueryOptions, PersonOptions {
   readonly limit: number
   readonly all?: true
 }
@@ -44,6 +55,7 @@ Examples:
   qat query --source //ci/build --limit 20
   qat query --text CVE-2026 --from 90d
   qat query --type 'deploy.*' --event-from 2026-Q1 --event-to 2026-Q1
+  qat query --data-subject 4711 --reader-key privacy.key --from 2026-01
   qat query --subject app@1.2 --from 2026-01-01 --order asc --all --json \\
     > evidence.jsonl
 
@@ -53,6 +65,10 @@ lists the forms of times.
 
 --json prints one line for each entry, with the signed envelope and the decoded
 payload.
+
+--data-subject finds the person's pseudonyms, and lists who did what, when and
+why, with the decrypted changes. It lists all events unless you give --limit.
+--json has the decrypted values as "disclosed".
 
 With a given or pinned trust policy, each entry is verified before it is
 printed. The node can still omit entries; "qat prove --complete" proves that
@@ -65,7 +81,7 @@ export function addQueryCommand(program: Command): void {
     .description('list entries')
     .addOption(rpcOption())
     .addOption(tokenOption())
-  addFilterOptions(command)
+  addPersonOptions(addFilterOptions(command), 'only events about the person with this id, decrypted')
     .option('--submitter <name>', 'only entries signed by this member')
     .option('--text <text...>', 'only entries that contain all of these texts, ignoring case')
     .option('--from <time>', 'only entries recorded at this time or later', fromTime)
@@ -83,15 +99,19 @@ export function addQueryCommand(program: Command): void {
     .addOption(linearizableOption())
     .addHelpText('after', EXAMPLES)
     .action(async (_options, command: Command) =>
-      query(command.optsWithGlobals<Options>()).catch(explainOlderNode),
+      query(command.optsWithGlobals<Options>(), command.getOptionValueSource('limit') !== 'default').catch(
+        explainOlderNode,
+      ),
     )
 }
 
-async function query(options: Options): Promise<void> {
+async function query(options: Options, isLimitGiven: boolean): Promise<void> {
   checkRange(options.from, options.to)
   checkRange(options.eventFrom, options.eventTo, 'event-')
   const wanted = options.all ? INDEX_MAX : options.limit
   endWithReader()
+  const person = await findPerson(options)
+  if (person) return queryPerson(person, options, isLimitGiven ? wanted : INDEX_MAX)
   let shown = 0
   const { columns, cells } = layoutOf(options)
   let hasMixed = false
@@ -108,6 +128,30 @@ async function query(options: Options): Promise<void> {
   if (shown === 0 && !options.json)
     printText(hasMixed ? 'No entry that this token may read matches.' : 'No entry matches.')
   await sayVerified(options, 'Whether the node has left entries out cannot be verified.')
+}
+
+async function queryPerson(person: FoundPerson, options: Options, wanted: number): Promise<void> {
+  const found = new Map<string, EntryView>()
+  const how = { wanted, linearizable: options.linearizable === true, showsStatus: true }
+  for (const subject of person.pseudonyms) {
+    for await (const page of readEntries(options, queryOf({ ...options, subject }), how))
+      for (const view of page) found.set(view.id, view)
+  }
+  const direction = options.order === 'asc' ? 1 : -1
+  const views = [...found.values()].sort((a, b) => direction * (a.index! - b.index!)).slice(0, wanted)
+  const events = views.map(({ entry }) =>
+    decodeExactEvents(envelopeFromJson(entry).payload).filter((event) => isAbout(person, event)),
+  )
+  const values = await valuesOf(person, events.flat(), options)
+  if (options.json) {
+    const valuesIn = disclosuresByEvent(values)
+    for (const [i, view] of views.entries())
+      printJson({ ...entryJson(view), disclosed: events[i]!.flatMap(valuesIn) })
+  } else {
+    const listed = views.flatMap(({ index }, i) => events[i]!.map((event) => ({ index: index!, event })))
+    printText(listed.length > 0 ? personText(person, listed, values) : 'No entry that you may read matches.')
+  }
+  await sayVerified(options, 'Whether the node has left entries or pseudonyms out cannot be verified.')
 }
 
 /** A search by event time also shows that time, of the first event that matches. */

@@ -3,11 +3,9 @@ import { fromUtf8 } from '../../../src/bytes.ts'
 import type { PublicKey } from '../../../src/crypto/suite.ts'
 import { count, instant } from '../../../src/json.ts'
 import type { Envelope } from '../../../src/ledger/dsse.ts'
-import { type Disclosure, readDisclosure } from '../../../src/ledger/sealed.ts'
 import { outsideWitnesses } from '../../../src/light/next-policy.ts'
 import { proofAsOf } from '../../../src/light/verify.ts'
 import { asOf } from '../../../src/light/view-age.ts'
-import { ENTRY_BYTES_MAX } from '../../../src/limits.ts'
 import { parsePolicy } from '../../../src/notes/policy.ts'
 import { auditorOf, summaryOf } from '../../client/audit-summary.ts'
 import { type Asked, checkAnswerable, checkAnswered, completeListOf } from '../../client/complete-asked.ts'
@@ -16,9 +14,17 @@ import { treeDirectory } from '../../client/policy-tree.ts'
 import { readHanded } from '../../client/proof-input.ts'
 import { warningsIn } from '../../client/verify-proof.ts'
 import { verifierSuite } from '../../crypto/verifier-suite.ts'
-import { inFile, readJsonInput } from '../../platform/files.ts'
+import { inFile } from '../../platform/files.ts'
 import { OperationError } from '../../platform/operation-error.ts'
-import { addQuestionOptions, QUESTION_HELP, type QuestionOptions, questionIn } from '../complete-options.ts'
+import {
+  addQuestionOptions,
+  checkPerson,
+  personIn,
+  QUESTION_HELP,
+  type QuestionOptions,
+  questionIn,
+} from '../complete-options.ts'
+import { readDisclosures } from '../disclosure-file.ts'
 import { EXIT } from '../exit.ts'
 import { failureOf, report } from '../failure.ts'
 import {
@@ -30,7 +36,7 @@ import {
 import { readKeys } from '../member/submitter-keys.ts'
 import type { GlobalOptions } from '../options.ts'
 import { printJson, printText } from '../output.ts'
-import { completeText } from '../text/complete.ts'
+import { completeText, personList } from '../text/complete.ts'
 import { longTermJson } from '../text/long-term.ts'
 import { recordText } from '../text/record.ts'
 import { provenFields } from '../text/sealed-fields.ts'
@@ -51,6 +57,7 @@ Examples:
   qat verify proof --policy policy --keys team.jwk --json
   qat policy pin payments policy; qat verify proof.zip proof.html
   qat verify november.html --subject web --from 2026-11 --to 2026-11
+  qat verify list.zip --data-subject 4711 --disclosed list.json --from 2026-01
   qat verify proof --checkpoint saved.checkpoint
   qat verify proof --tsa-roots roots.pem --compromised alpha@2031-05-01
 
@@ -90,7 +97,7 @@ Exit codes of this command:
       --tsa-roots, rests on a compromised key, or shows that your question
       cannot have an answer.
   8   the list that you asked for is complete, but the proof does not show
-      all its entries
+      all its entries, or a person's values are not all disclosed
 `
 
 /** @param isDefault whether the program verifies also without the word "verify" */
@@ -108,7 +115,7 @@ export function addVerifyCommand(program: Command, isDefault = false): void {
     )
     .option('--keys <file>', 'accept only entries that one of these public keys has signed')
     .option('--event <id>', 'show only this event, and fail if the proof lacks it')
-    .option('--disclosed <file...>', 'check values of encrypted fields, from "qat privacy open --disclose"')
+    .option('--disclosed <file...>', 'check values of encrypted fields that a reader has disclosed')
   addLongTermOptions(addQuestionOptions(verifyCommand))
     .addHelpText('after', EXAMPLES)
     .action(async (paths: string[], _options, command: Command) =>
@@ -118,7 +125,8 @@ export function addVerifyCommand(program: Command, isDefault = false): void {
 
 /** Verifies all proofs, also after a failure. The first failure decides the exit code. */
 async function verifyAll(paths: readonly string[], options: Options): Promise<void> {
-  const asked = questionIn(options)
+  // A person's question follows from the disclosure, whose faults are reported with each proof.
+  const asked = options.dataSubject === undefined ? questionIn(options) : undefined
   const keys = options.keys === undefined ? undefined : await readKeys(options.keys)
   const given = { asked, keys, knowledge: await readKnowledge(options) }
   const earlier: ProvenEntry[] = []
@@ -150,10 +158,13 @@ interface Given {
 async function verify(
   input: string,
   options: Options,
-  { asked, keys, knowledge }: Given,
+  { asked: question, keys, knowledge }: Given,
   earlier: readonly ProvenEntry[],
 ): Promise<readonly ProvenEntry[]> {
   const { event } = options
+  const { salts, values } = await readDisclosures(options.disclosed)
+  const person = personIn(options, salts)
+  const asked = person ? questionIn(options, person) : question
   const handed = await readHanded(input)
   if ('summary' in handed) {
     if (asked) checkAnswered(asked, undefined)
@@ -166,6 +177,7 @@ async function verify(
     keys,
     knowledge,
   })
+  if (person && complete) checkPerson(person, complete)
   if (asked) checkAnswered(asked, complete)
   const warnings = warningsIn(handed.files, { leaves, complete }, asked)
   if (asked) checkAnswerable(warnings)
@@ -173,9 +185,10 @@ async function verify(
   const verified = leaves.map(({ proven, envelope }) => {
     return { proven, payload: fromUtf8(envelope.payload), record: recordText(envelope)?.line }
   })
-  const fields = provenFields(verified, await readDisclosures(options.disclosed), earlier)
+  const fields = provenFields(verified, values, earlier)
   const entries = verified.map((entry, i): ProvenEntry => ({ ...entry, sealed: fields[i]! }))
   const shown = event === undefined ? entries : entriesWith(event, entries)
+  const listed = person && personList(person, complete!, entries, values)
   const { path, isBundled } = policy
   if (!options.json && isRenewed)
     printText(
@@ -207,23 +220,15 @@ async function verify(
         ...trust,
         ...longTerm,
         complete: completeListOf(complete),
+        ...(listed && { dataSubject: listed.id, notDisclosed: listed.notDisclosed }),
         asOf: used.asOf,
         warnings,
       })
     }
-  } else if (complete && event === undefined) printText(completeText(complete, entries, used, asked))
+  } else if (complete && event === undefined) printText(completeText(complete, entries, used, asked, listed))
   else printText(shown.length === 1 ? verdictText(shown[0]!, used, event) : setText(shown, used))
-  if (asked && complete?.notShown.length) process.exitCode ||= EXIT.notShown
+  if (asked && (complete?.notShown.length || listed?.notDisclosed)) process.exitCode ||= EXIT.notShown
   return entries
-}
-
-async function readDisclosures(paths: readonly string[] = []): Promise<Disclosure[]> {
-  return Promise.all(
-    paths.map(async (path) => {
-      const json = await readJsonInput(path, 2 * ENTRY_BYTES_MAX)
-      return inFile(path, () => readDisclosure(json))
-    }),
-  )
 }
 
 /** The entries that contain this event. A valid proof of other events must not pass for a proof of this one. */

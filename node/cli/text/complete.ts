@@ -1,15 +1,20 @@
 /** Says what a verified proof of completeness proves. The question comes before the answer, because the sender chose it. */
 
 import { formatInstant } from '../../../src/json.ts'
+import { decodeExactEvents } from '../../../src/ledger/entry-events.ts'
+import { type Disclosure, sealedFields } from '../../../src/ledger/sealed.ts'
 import type { ProvenComplete } from '../../../src/light/complete.ts'
+import type { Inquiry } from '../../../src/light/complete-file.ts'
 import { kindAsked } from '../../../src/light/complete-kinds.ts'
 import { answersIn } from '../../../src/light/complete-question.ts'
 import { describePeriod, describeQuestions, limitsOf } from '../../../src/light/complete-text.ts'
+import { disclosuresByEvent } from '../../../src/light/disclosures.ts'
 import type { Asked } from '../../client/complete-asked.ts'
 import type { ProofRequest } from '../../client/fetch-proof.ts'
 import { counted, factSheet, shellWord, table } from '../../platform/text.ts'
 import { claimLines } from './entry.ts'
 import { longTermText } from './long-term.ts'
+import { isAbout, type ListedEvent, type Person, personText } from './person.ts'
 import { bullets, encryptedText, type PolicyUsed, type ProvenEntry, setFacts } from './verdict.ts'
 
 export function questionFacts(complete: ProvenComplete): (readonly [string, string])[] {
@@ -32,12 +37,39 @@ export function questionFacts(complete: ProvenComplete): (readonly [string, stri
   ]
 }
 
+interface PersonList {
+  readonly id: string
+  readonly text: string
+  /** The number of values in the person's events that stay encrypted. */
+  readonly notDisclosed: number
+}
+
+/** @param values verified against the entries */
+export function personList(
+  person: Person,
+  { list }: ProvenComplete,
+  entries: readonly ProvenEntry[],
+  values: readonly Disclosure[],
+): PersonList {
+  const payloads = new Map(entries.map(({ proven, payload }) => [proven.index, payload]))
+  const events = list.flatMap(({ index }): ListedEvent[] => {
+    const own = decodeExactEvents(payloads.get(index) ?? '[]').filter((event) => isAbout(person, event))
+    return own.length === 0 ? [{ index }] : own.map((event) => ({ index, event }))
+  })
+  const valuesIn = disclosuresByEvent(values)
+  const hidden = events.flatMap(({ event = {} }) =>
+    sealedFields(event).filter(({ pointer }) => !valuesIn(event).some((each) => each.pointer === pointer)),
+  )
+  return { id: person.id, text: personText(person, events, values), notDisclosed: hidden.length }
+}
+
 /** @param entries those of the proof set, with the epoch leaf */
 export function completeText(
   complete: ProvenComplete,
   entries: readonly ProvenEntry[],
   policy: PolicyUsed,
   asked: Asked | undefined,
+  person: PersonList | undefined,
 ): string {
   const { list, notShown, otherEvents } = complete
   const proven = entries.map((entry) => entry.proven)
@@ -51,10 +83,14 @@ export function completeText(
       entry ? answerIn(entry, complete) : '(not shown)',
     ]
   })
+  const submitters = new Set(proven.flatMap(({ submitter }) => submitter?.name ?? []))
   const longTerm = longTermText(proven)
   const proves = [
     `in this period, the ledger recorded no ${list.length > 0 ? 'other ' : ''}entry that answers the question.`,
     ...(list.length > 0 ? ['the entries above are at these indexes of the ledger, and cannot change.'] : []),
+    ...(person
+      ? ["each pseudonym above is derived from this person's id, and the values shown are the recorded ones."]
+      : []),
     ...longTerm.proves,
   ]
   const open = [
@@ -78,11 +114,18 @@ export function completeText(
   return [
     notShown.length > 0
       ? 'VERIFIED: THE LIST IS COMPLETE, BUT NOT ALL ITS ENTRIES ARE SHOWN'
-      : 'VERIFIED: NONE IS MISSING',
-    factSheet([...questionFacts(complete), ...setFacts(proven, policy)]),
-    rows.length > 0 && table(['INDEX', 'RECORDED', 'SUBMITTER', 'EVENT'], rows),
+      : person?.notDisclosed
+        ? 'VERIFIED: THE LIST IS COMPLETE, BUT NOT ALL ITS VALUES ARE DISCLOSED'
+        : 'VERIFIED: NONE IS MISSING',
+    factSheet([
+      ['Person', person?.id],
+      ...questionFacts(complete),
+      ['Submitters', person && [...submitters].join(', ')],
+      ...setFacts(proven, policy),
+    ]),
+    person?.text ?? (rows.length > 0 && table(['INDEX', 'RECORDED', 'SUBMITTER', 'EVENT'], rows)),
     otherEvents > 0 && `These entries are batches that also hold ${counted(otherEvents, 'other event')}.`,
-    ...encryptedText(entries),
+    ...(person ? [] : encryptedText(entries)),
     `It proves:\n${bullets(proves)}`,
     `It does not prove:\n${bullets(open)}`,
   ]
@@ -128,7 +171,7 @@ export function completeWarnings(
 }
 
 /** The options of `qat verify` that ask the proof's question, each after a space. Empty if they cannot express it. */
-export function questionArguments({ questions, from, to }: ProvenComplete): string {
+export function questionArguments({ questions, from, to }: Inquiry): string {
   const asked = kindAsked(questions)
   const { subjectName, ...question } = asked?.conditions ?? questions[0]!
   if ((!asked && questions.length > 1) || question.payloadType !== undefined) return ''

@@ -9,6 +9,7 @@ import {
   sealedFields,
 } from '../../../src/ledger/sealed.ts'
 import { ERASURE_DECISION, readErasure } from '../../../src/ledger/vault-decisions.ts'
+import { disclosuresByEvent } from '../../../src/light/disclosures.ts'
 import type { Proven } from '../../../src/light/verify.ts'
 import { OperationError } from '../../platform/operation-error.ts'
 import { printable } from '../../platform/text.ts'
@@ -42,33 +43,34 @@ export function provenFields(
   others: readonly ProvenPayload[],
 ): ProvenField[][] {
   const events = entries.map(({ payload }) => decodeExactEvents(payload))
-  for (const disclosure of disclosures) {
-    const { source, id } = disclosure
-    const event = events.flat().find((each) => each.source === source && each.id === id)
-    if (event) checkDisclosure(event, disclosure)
-    else
-      throw new OperationError(
-        'not-found',
-        `The proof lacks the event ${JSON.stringify(id)}, whose value is disclosed.`,
-      )
+  const valuesIn = disclosuresByEvent(disclosures)
+  const unchecked = new Set(disclosures)
+  for (const event of events.flat()) {
+    for (const disclosure of valuesIn(event)) {
+      checkDisclosure(event, disclosure)
+      unchecked.delete(disclosure)
+    }
+  }
+  const [stray] = unchecked
+  if (stray) {
+    const message = `The proof lacks the event ${JSON.stringify(stray.id)}, whose value is disclosed.`
+    throw new OperationError('not-found', message)
   }
   const erasures = erasuresIn([...others, ...entries])
   return events.map((ofEntry) =>
     ofEntry.flatMap((event) =>
-      sealedFields(event).map((placed) => stateOf(event, placed, disclosures, erasures)),
+      sealedFields(event).map((placed) => stateOf(event, placed, valuesIn(event), erasures)),
     ),
   )
 }
 
 function stateOf(
-  { source, id }: JsonObject,
+  { id }: JsonObject,
   { pointer, field }: { readonly pointer: string; readonly field: SealedField },
   disclosures: readonly Disclosure[],
   erasures: ReadonlyMap<string, ProvenField['erased']>,
 ): ProvenField {
-  const disclosed = disclosures.find(
-    (each) => each.source === source && each.id === id && each.pointer === pointer,
-  )
+  const disclosed = disclosures.find((each) => each.pointer === pointer)
   const erased = erasures.get(field.key)
   return {
     event: String(id),

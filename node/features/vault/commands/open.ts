@@ -1,14 +1,12 @@
 /** `qat privacy open`: shows the sealed fields of an entry to a reader, who can then show a single one to others. */
 
-import { writeFile } from 'node:fs/promises'
 import type { Command } from 'commander'
 import type { ReaderKey } from '../../../../src/crypto/sealing-suite.ts'
-import { isSendersFault } from '../../../../src/errors.ts'
 import { parseExactJson } from '../../../../src/exact-json.ts'
-import { unwrapKey, type WrappedKey } from '../../../../src/ledger/key-record.ts'
-import { type Disclosure, openField } from '../../../../src/ledger/sealed.ts'
+import type { Disclosure } from '../../../../src/ledger/sealed.ts'
 import { ENTRY_BYTES_MAX } from '../../../../src/limits.ts'
 import { entryName } from '../../../cli/commands/get.ts'
+import { writeDisclosure } from '../../../cli/disclosure-file.ts'
 import { type RpcOptions, rpcOption, tokenOption } from '../../../cli/options.ts'
 import { printJson, printText } from '../../../cli/output.ts'
 import { passphraseFor } from '../../../cli/passphrase.ts'
@@ -21,13 +19,11 @@ import {
 } from '../../../cli/read-entries.ts'
 import { summarizeJson } from '../../../cli/text/entry.ts'
 import { type FieldState, fieldLine } from '../../../client/erasures.ts'
+import { openFields } from '../../../client/open-fields.ts'
 import { pointerOf } from '../../../client/seal-rules.ts'
 import { readReaderKey } from '../../../crypto/reader-key.ts'
-import { sealing } from '../../../crypto/sealing.ts'
-import { reasonOf } from '../../../platform/files.ts'
 import { OperationError } from '../../../platform/operation-error.ts'
 import { printable } from '../../../platform/text.ts'
-import { wrappedKeys } from './wrapped-keys.ts'
 
 const EXAMPLES = `
 Examples:
@@ -89,7 +85,7 @@ async function open(entries: readonly string[], options: Options): Promise<void>
       )
     }
     if (out !== undefined) chosen(fields, disclose!)
-    const opened = await openFields(fields, reader, options)
+    const opened = await openUnlessErased(fields, reader, options)
     if (out !== undefined) {
       const [{ shown, why }] = opened as [Opened]
       if (!shown) throw new OperationError('refused', why)
@@ -131,24 +127,17 @@ interface Opened {
   readonly why: string
 }
 
-async function openFields(
+async function openUnlessErased(
   fields: readonly FieldState[],
   reader: ReaderKey,
   options: Options,
 ): Promise<Opened[]> {
-  const left = [...new Set(fields.flatMap(({ field, erasure }) => (erasure ? [] : [field.key])))]
-  const wrapped = await wrappedKeys(options, left)
+  const left = fields.filter(({ erasure }) => !erasure)
+  const opened = await openFields(options, left, reader)
   return fields.map((state) => {
-    const readers = wrapped.get(state.field.key)
-    const key = readers && unwrapKey(sealing, readers, reader)
-    if (!key) return { state, why: reasonFor(state, readers) }
-    try {
-      return { state, shown: openField(sealing, state.event, state, key), why: '' }
-    } catch (error) {
-      // A sender may have sealed nonsense in one field. The others still open.
-      if (!isSendersFault(error)) throw error
-      return { state, why: printable(`${placeOf(state)}: ${error.message}`) }
-    }
+    if (state.erasure) return { state, why: fieldLine(state) }
+    const { shown, why } = opened.shift()!
+    return shown ? { state, shown, why: '' } : { state, why: printable(`${placeOf(state)}: ${why}`) }
   })
 }
 
@@ -168,24 +157,3 @@ function print(opened: readonly Opened[], { json }: Options): void {
 }
 
 const placeOf = ({ pointer }: FieldState) => `data${pointer.replaceAll('/', '.')}`
-
-function reasonFor(state: FieldState, readers: readonly WrappedKey[] | undefined): string {
-  if (state.erasure) return fieldLine(state)
-  const place = placeOf(state)
-  return readers
-    ? `${place}: not encrypted for this reader.`
-    : `${place}: no reachable node has its key. It is lost, or the person was erased before the event arrived.`
-}
-
-async function writeDisclosure(path: string, disclosure: Disclosure): Promise<void> {
-  await writeFile(path, `${JSON.stringify(disclosure)}\n`, { flag: 'wx', mode: 0o600 }).catch(
-    (cause: unknown) => {
-      throw new OperationError(
-        'file',
-        `${path} could not be written: ${reasonOf(cause)}.`,
-        { path },
-        { cause },
-      )
-    },
-  )
-}

@@ -9,10 +9,10 @@ import { printWarning } from '../../../cli/output.ts'
 import type { Asked } from '../../../client/membership/api.ts'
 import { readReply, shortText } from '../../../client/replies.ts'
 import { ask } from '../../../client/rpc.ts'
+import { wrappedKeys } from '../../../client/wrapped-keys.ts'
 import { OperationError } from '../../../platform/operation-error.ts'
 import { counted } from '../../../platform/text.ts'
 import { fitsAnyTime, timesOfFirstUse } from './key-times.ts'
-import { wrappedKeys } from './wrapped-keys.ts'
 
 type Limited = Asked & { readonly timeout: number }
 

@@ -1,8 +1,8 @@
 /** Field keys as the holders keep them: encrypted for their readers. */
-import { array, type Json, object } from '../../../../src/json.ts'
-import { readWrappedKeys, type WrappedKey } from '../../../../src/ledger/key-record.ts'
-import { readReply, shortText } from '../../../client/replies.ts'
-import { ask, type Target } from '../../../client/rpc.ts'
+import { array, type Json, object } from '../../src/json.ts'
+import { readWrappedKeys, type WrappedKey } from '../../src/ledger/key-record.ts'
+import { readReply, shortText } from './replies.ts'
+import { ask, type Target } from './rpc.ts'
 
 /** The limit of `vault.get`. */
 const KEYS_AT_ONCE = 64
