@@ -3,7 +3,7 @@ import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { encodeMember } from '../../src/ledger/member.ts'
-import { qat, scratch } from '../cli/run-qat.ts'
+import { QAT, qat, scratch } from '../cli/run-qat.ts'
 import { CI, signerOf } from '../ledger/fixture.ts'
 import type { TestCluster } from '../support/cluster.ts'
 import { startSingleNode } from '../support/single-node.ts'
@@ -31,6 +31,9 @@ describe('the Python package with a node', function () {
     )
     writeFileSync(path('policy'), cluster.policy)
     await command('ledger', 'member', 'add', 'robot.json', '--admin-key', join(cluster.dir, 'admin.key'))
+    await qat(['privacy', 'vault', 'keygen', '--out', path('reader.key'), '--public', path('reader.jwk')])
+    const vault = ['--reader', 'privacy=reader.jwk', '--holder', 'alpha', '--yes']
+    await command('privacy', 'vault', 'set', ...vault, '--admin-key', join(cluster.dir, 'admin.key'))
     // Every proof from here on needs a policy update.
     writeFileSync(path('policy'), cluster.policy)
   })
@@ -39,12 +42,21 @@ describe('the Python package with a node', function () {
   it('runs the examples of the guide, whose proof "qat verify" accepts', async () => {
     const guide = readFileSync(new URL('../../docs/guides/python.md', import.meta.url), 'utf8')
     const examples = Array.from(guide.matchAll(/^```python\n(.*?)^```/gms), ([, code]) => code)
+    writeFileSync(path('rules.json'), /^```json\n(.*?)^```/ms.exec(guide)![1]!)
     const output = await runPython(['-c', examples.join('')], path(), env)
-    assert.match(output, /^web@1\.2\n\d+ com\.example\.deployed\n$/)
+    assert.match(output, /^web@1\.2\nperson:[0-9a-f]{32}\n\d+ com\.example\.deployed\n$/)
     assert.equal((await command('verify', 'proof'))[0]!.ok, true)
   })
 
   it('logs, queries and proves', () => runPython([`${PYTHON_PACKAGE}tests/proofs/with_node.py`], path(), env))
+
+  it('encrypts before it writes or sends, and fails closed', () =>
+    runPython([`${PYTHON_PACKAGE}tests/proofs/sealing_with_node.py`], path(), {
+      ...env,
+      QAT_POLICIES: path('pinned'),
+      QAT_COMMAND: JSON.stringify([process.execPath, QAT]),
+      ADMIN_KEY_FILE: join(cluster.dir, 'admin.key'),
+    }))
 
   it('accepts an address that ends in /rpc, as the command does', async () => {
     const log = 'import qat_audit as qat; print(qat.log("sample", "store").index)'

@@ -21,6 +21,7 @@ import importlib
 from types import ModuleType
 from typing import TypeVar
 
+from ._audit_record import AuditRecord, RecordAction
 from ._client import configure, flush
 from ._errors import (
     InvalidProofError,
@@ -40,6 +41,7 @@ from ._sender import Record
 from ._verify import Proof, verify
 
 __all__ = [
+    "AuditRecord",
     "Completeness",
     "Entry",
     "InvalidProofError",
@@ -53,6 +55,7 @@ __all__ = [
     "Question",
     "Receipt",
     "Record",
+    "RecordAction",
     "UnconfirmedError",
     "UndecidedError",
     "Verified",

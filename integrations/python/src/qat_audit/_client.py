@@ -10,6 +10,7 @@ import sys
 from typing import Any, Callable
 
 from ._events import TYPE_PREFIX, new_event
+from ._sealing.events import seal_for_spool
 from ._secrets import for_log, without_secrets
 from ._sender import Complete, Record, Sender, log
 from ._settings import given, settings, spool_directory
@@ -25,13 +26,20 @@ def configure(
     token: str | None = None,
     source: str | None = None,
     spool: str | os.PathLike[str] | None = None,
+    *,
+    seal_rules: str | os.PathLike[str] | None = None,
+    policy: str | os.PathLike[str] | bytes | None = None,
 ) -> None:
     """Says where events go. By default the environment does: QAT_RPC, QAT_TOKEN, QAT_SOURCE and QAT_SPOOL.
 
     source: a URI for the system that reports, such as "https://github.com/acme/chemistry".
     spool: a folder in which events wait while no node answers.
+    seal_rules: the file of rules that say which fields are encrypted; by default QAT_SEAL_RULES.
+    policy: the trust policy by which the readers of those fields are verified; by default the pinned one.
     """
     given.update(rpc=rpc, token=token, source=source, spool=spool)
+    # A later call, such as one that renews the token, must not turn encryption off.
+    given.update({name: value for name, value in (("seal_rules", seal_rules), ("policy", policy)) if value})
     _open()
 
 
@@ -106,6 +114,7 @@ def record(
     complete: adds to the event what takes time to compute. It runs in another thread.
     """
     sender = _sender or _open()
+    current = settings()
     made = Record(new_event(_source, f"{TYPE_PREFIX}{kind}.v1", subject, data, event_id))
 
     def finish(event: dict[str, Any]) -> None:
@@ -114,6 +123,7 @@ def record(
         event.update(without_secrets({name: event[name] for name in ("source", "subject", "data")}))
         if commit := _commit():
             event.update(commit=commit, filledin="time commit")
+        seal_for_spool(event, current)
 
     sender.add(made, finish)
     return made

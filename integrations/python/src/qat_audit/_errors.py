@@ -27,7 +27,7 @@ class UndecidedError(QatError):
 
 
 class MissingExtraError(QatError, ImportError):
-    """A package that verification needs is not installed."""
+    """A package that verification or encryption needs is not installed."""
 
 
 class NodeError(QatError):

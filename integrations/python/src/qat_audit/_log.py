@@ -15,6 +15,7 @@ from ._proofs.encoding import hex_hash, milliseconds, parse_json, reading, whole
 from ._proofs.envelope import LEAF_BYTES_MAX
 from ._requests import Requests, TemporaryError, response_of_node
 from ._rpc import TIMEOUT_S
+from ._sealing.events import plan_of, sealed
 from ._secrets import without_secrets
 from ._settings import settings
 
@@ -32,13 +33,13 @@ class Receipt:
     status: str
     #: Whether the ledger already had the event.
     duplicate: bool
-    #: The event as it was sent, after redaction.
+    #: The event as it was sent, after redaction and encryption.
     event: dict[str, Any]
 
 
 def log(
     type: str,
-    subject: str,
+    subject: str | None,
     data: Any = None,
     *,
     id: str | None = None,
@@ -51,18 +52,21 @@ def log(
 ) -> Receipt:
     """Records an event, which the node signs. Retries until it has reached the stage `wait`.
 
+    subject: None if a rule replaces it with a pseudonym.
     data: anything that the module `json` can encode.
     id: an idempotency key. The ledger records an event once for each source and id.
     time: when it happened; by default now.
     attributes: CloudEvents extension attributes.
     redact: whether secrets of the environment, and what looks like a token or password, are replaced with ***.
 
-    Raises MalformedError or NodeError if the event was not recorded, and UnconfirmedError if that is unknown.
+    Fields are encrypted by the rules of `configure` or QAT_SEAL_RULES before the event is sent.
+
+    Raises UnconfirmedError if it is unknown whether the event was recorded, and any other QatError if it was not.
     """
     if wait not in _STAGES[1:]:
         raise ValueError('wait must be "ordered" or "final".')
     current = settings()
-    event = new_event(source or current.source, type, subject, data, id)
+    event = new_event(source or current.source, type, "-" if subject is None else subject, data, id)
     if id is not None:
         # An empty id must be refused: a random one in its place would let a retry record a duplicate.
         event["id"] = id
@@ -80,7 +84,11 @@ def log(
         event.update(
             without_secrets({name: event[name] for name in event.keys() & {"source", "subject", "data", *extensions}})
         )
-    return _submit(Requests(current, timeout), event, wait)
+    plan = plan_of(event, current)
+    if subject is None and not (plan and plan.pseudonym):
+        raise MalformedError('The event needs a "subject", because no rule gives it a pseudonym. Check QAT_SEAL_RULES.')
+    requests = Requests(current, timeout)
+    return _submit(requests, _checked(sealed(event, plan, requests, current)) if plan else event, wait)
 
 
 def _checked(event: dict[str, Any]) -> dict[str, Any]:

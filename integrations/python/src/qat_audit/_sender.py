@@ -72,6 +72,7 @@ class Sender:
         self._hurry = threading.Event()
         self._is_sending = False
         self._has_failed = False
+        self._has_lost = False
         self._said: set[str] = set()
         for work in (self._keep_events, self._send_events):
             threading.Thread(target=work, name="qat-audit", daemon=True).start()
@@ -91,7 +92,7 @@ class Sender:
             if time.monotonic() > end:
                 return False
             time.sleep(0.002)
-        return not any(self._waiting())
+        return not self._has_lost and not any(self._waiting())
 
     def close(self) -> None:
         """Events that no node has by then stay on the disk, and the next program sends them."""
@@ -124,6 +125,8 @@ class Sender:
                 self._keep(record)
                 self._news.set()
             except Exception as error:  # noqa: BLE001
+                record.status, record.error = "refused", for_log(str(error))
+                self._has_lost = True
                 self._say(f"An event could not be kept: {error}")
             finally:
                 sys.setswitchinterval(usual)

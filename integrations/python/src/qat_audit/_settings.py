@@ -16,6 +16,8 @@ class Settings:
     rpc: str
     token: str | None = field(repr=False)
     source: str
+    seal_rules: str | os.PathLike[str] | None = None
+    policy: str | os.PathLike[str] | bytes | None = field(default=None, repr=False)
 
 
 def settings() -> Settings:
@@ -24,6 +26,8 @@ def settings() -> Settings:
         rpc=given.get("rpc") or env.get("QAT_RPC") or "http://127.0.0.1:8480",
         token=given.get("token") or env.get("QAT_TOKEN"),
         source=given.get("source") or env.get("QAT_SOURCE") or f"//{platform.node() or 'localhost'}",
+        seal_rules=given.get("seal_rules") or env.get("QAT_SEAL_RULES") or None,
+        policy=given.get("policy"),
     )
 
 

@@ -1,4 +1,4 @@
-"""The keys and signatures of section 2. Only this module uses the package `cryptography`."""
+"""The keys and signatures of section 2. No other module of the verifier uses the package `cryptography`."""
 
 from __future__ import annotations
 
