@@ -75,7 +75,12 @@ export const SUITES: readonly Suite[] = [
   { name: 'cli', critical: 'verdicts', tests: long('cli'), programs: ['shells'], seconds: 75 },
   { name: 'client', tests: long('client'), programs: ['chromium'], seconds: 95 },
   { name: 'cloudtrail', tests: long('cloudtrail'), programs: ['moto'], seconds: 60 },
-  { name: 'collector', tests: long('collector'), programs: ['azurite', 'keycloak', 'vault'], seconds: 175 },
+  {
+    name: 'collector',
+    tests: long('collector'),
+    programs: ['azurite', 'keycloak', 'pgaudit', 'vault'],
+    seconds: 175,
+  },
   {
     name: 'compatibility',
     critical: 'upgrade',
@@ -153,7 +158,7 @@ export const SUITES: readonly Suite[] = [
     programs: ['go', 'python-cryptography'],
     seconds: 95,
   },
-  { name: 'webhooks', tests: long('webhooks'), seconds: 60 },
+  { name: 'webhooks', tests: long('webhooks'), programs: ['nats'], seconds: 90 },
   { name: 'long-term', critical: 'verdicts', tests: long('long-term'), seconds: 120 },
   { name: 'witness', tests: long('witness'), programs: ['omniwitness'], seconds: 50 },
 

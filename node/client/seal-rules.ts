@@ -119,6 +119,7 @@ export function nodePlanFor(
   rules: readonly SealRule[],
   complete = withoutCopies,
 ): SealPlan | undefined {
+  if (isReportOfSource(event)) return undefined
   const { data, data_base64: bytes } = event
   if (isObject(data) && isSealed(data.original) && Object.keys(data).sort().join() === 'original,unfit')
     return undefined
@@ -137,6 +138,15 @@ export function hasClearFields(event: JsonObject, rules: readonly SealRule[]): b
     if (error instanceof QatError) return true
     throw error
   }
+}
+
+/** A source's own report of an unreadable record or a rewritten log has nothing of the content, and is about no person. */
+function isReportOfSource({ type, source, subject, data }: JsonObject): boolean {
+  if (subject !== source || !isObject(data)) return false
+  const names = Object.keys(data).sort().join()
+  if (type === 'dev.quantum-audit-trail.log.rewritten.v1') return names === 'file,kind,lines,node'
+  if (/^dev\.quantum-audit-trail\.\w+\.unreadable$/.test(String(type))) return names === 'reason'
+  return String(type).endsWith('.unreadable') && names === ''
 }
 
 /** The plan for fields that the caller has named. It includes their other spellings. Throws FormatError. */

@@ -41,6 +41,7 @@ describe('audit events of Kubernetes', function () {
     }
     const kernel = {
       clock: systemClock,
+      sealRules: () => [],
       meters: createMeters({}),
       logger: pino({ level: 'silent' }),
     }

@@ -217,6 +217,7 @@ describe('Kafka', function () {
       const ports = {
         take,
         clock: systemClock,
+        sealRules: () => [],
         meters: createMeters({}),
         messages: meterStreams({ meters: createMeters({}) }),
         logger: createLogger('test', process.env.QAT_TEST_LOG ?? 'silent'),

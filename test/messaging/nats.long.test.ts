@@ -226,7 +226,13 @@ describe('a node between two streams of NATS JetStream', function () {
     const stream: Stream = { name: 'ci', address, connector: cloudevents, source: '*', secrets: [] }
     const stop = new AbortController()
     const logger = { warn: () => {} }
-    const desk = new StreamDesk(stream, { take: async () => [], clock: systemClock, logger, count: () => {} })
+    const desk = new StreamDesk(stream, {
+      take: async () => [],
+      clock: systemClock,
+      logger,
+      sealRules: () => [],
+      count: () => {},
+    })
     const followed = followNats(stream, desk, stop.signal, () => {})
     const isFollowed = () =>
       manage(server!.url, async ({ consumers }) => {

@@ -85,7 +85,7 @@ describe('the server with TLS', () => {
     const routes = [
       webhookRoutes(
         () => [hook],
-        { clock: systemClock, meters: createMeters({}), logger },
+        { clock: systemClock, sealRules: () => [], meters: createMeters({}), logger },
         async () => [],
       ),
     ]

@@ -18,6 +18,7 @@ import { trailSources } from '../../node/sources/cloudtrail/source/trail-sources
 import { readLogs } from '../../node/sources/collector/config.ts'
 import { fileSource } from '../../node/sources/collector/file-source.ts'
 import { oktaSource } from '../../node/sources/collector/okta-source.ts'
+import type { LogPorts } from '../../node/sources/collector/prepare-line.ts'
 import { openStreams } from '../../node/sources/webhooks/config.ts'
 import { startRedelivery } from '../../node/sources/webhooks/github-redelivery.ts'
 import { meterStreams } from '../../node/sources/webhooks/meters.ts'
@@ -50,7 +51,7 @@ export interface Subject {
 
 export interface Setting {
   readonly host: SourceHost
-  readonly ports: RunnerPorts
+  readonly ports: RunnerPorts & LogPorts
   readonly dir: string
 }
 

@@ -5,19 +5,19 @@
 import type { BlobStore } from '../../blob/blob-store.ts'
 import { openBlobStore } from '../../blob/open.ts'
 import { Gathered } from '../../kernel/event-recorder.ts'
-import type { Kernel } from '../../kernel/kernel.ts'
-import { RawRecords } from '../../kernel/raw-records.ts'
 import { each } from '../../platform/each.ts'
 import { OperationError } from '../../platform/operation-error.ts'
 import { inOwnOrder } from '../../platform/own-order.ts'
 import type { LedgerOutput, LedgerSource } from '../../plugin/ledger-sources.ts'
 import { attempt, type Pass } from '../../plugin/source.ts'
 import type { LogConfig } from './config.ts'
-import { eventOfLine, sourceFacts } from './events.ts'
+import { isPrivateLog, sourceFacts } from './events.ts'
 import { FileCursors, type Start } from './file-cursors.ts'
-import { linesIn } from './lines.ts'
+import { checkJsonLines } from './kinds/json.ts'
+import { isBlank, linesIn } from './lines.ts'
 import { isUrl, type LogFile, logFiles } from './log-files.ts'
 import { isBefore } from './log-names.ts'
+import { type LogPorts, linePreparer, type PrepareLine } from './prepare-line.ts'
 import { withLine } from './read-part.ts'
 import { rewrittenEvent } from './rewritten-event.ts'
 
@@ -32,7 +32,7 @@ const RETRY_MS = 30_000
 /** The end of a file's name is enough for an alert. */
 const NAME_SHOWN = 200
 
-export function fileSource(config: LogConfig, kernel: Pick<Kernel, 'clock' | 'logger'>): LedgerSource {
+export function fileSource(config: LogConfig, kernel: LogPorts): LedgerSource {
   let reader: FileReader | undefined
   return {
     ...sourceFacts(config),
@@ -54,7 +54,8 @@ class FileReader {
   readonly #config: LogConfig
   readonly #everyMs: number
   readonly #cursors: FileCursors
-  readonly #raw: RawRecords
+  readonly #prepare: PrepareLine
+  readonly #kernel: LogPorts
   /** By address. */
   readonly #stores = new Map<string, BlobStore>()
   /** Versions of files that need no look, by name. */
@@ -64,11 +65,12 @@ class FileReader {
   #hadFiles = false
   #lookAtAllMs = 0
 
-  constructor(config: LogConfig, cursors: LedgerOutput['cursors'], kernel: Pick<Kernel, 'clock' | 'logger'>) {
+  constructor(config: LogConfig, cursors: LedgerOutput['cursors'], kernel: LogPorts) {
     this.#config = config
     this.#everyMs = isUrl(config.from) ? EVERY_MS.container : EVERY_MS.disk
     this.#cursors = new FileCursors(cursors, config, kernel.clock)
-    this.#raw = new RawRecords(config.name, config.raw, kernel)
+    this.#prepare = linePreparer(config, kernel)
+    this.#kernel = kernel
   }
 
   /** Imports all that is new. A failure of one file does not stop the others. */
@@ -125,6 +127,8 @@ class FileReader {
     const log = await file.open()
     if (!log) return true
     try {
+      const isMapped = 'mapping' in this.#config.kind
+      if (isMapped) await checkJsonLines(file.name, log)
       const start = await this.#cursors.startOf(file.name, log, this.#everyMs, all)
       if (!start) return false
       if (start.rewritten) await this.#report(pass, file.name, start.rewritten)
@@ -136,9 +140,9 @@ class FileReader {
       }
       try {
         for await (const line of linesIn(log.read(part.end), part.end)) {
-          const { text, record: read } = line
           part = withLine(part, line, this.#config.kind)
-          if (gathered.add(this.#raw.add(eventOfLine(line, this.#config), text, read))) await record()
+          if (isMapped && isBlank(line)) continue
+          if (gathered.add(await this.#prepare({ ...line, number: part.lines }, file.name))) await record()
         }
       } catch (error) {
         // The lines before the damage in a file still count.
@@ -160,12 +164,16 @@ class FileReader {
     { before, kept }: NonNullable<Start['rewritten']>,
   ): Promise<void> {
     logger.error({ file, lines: before.lines }, 'a log was rewritten after it was read')
+    const digests = isPrivateLog(this.#config, this.#kernel.sealRules())
+      ? undefined
+      : { chain: before.chain, kept: [...kept] }
+    const event = rewrittenEvent(this.#config, out.node, file, before.lines, digests)
     await out.alert({
       rule: 'log-rewritten',
       subject: this.#config.source,
       text: `${file.slice(-NAME_SHOWN)} was rewritten: it no longer begins with the lines that ${out.node} had read.`,
-      about: [file, before.chain],
+      about: [file, digests?.chain ?? String(event.id)],
     })
-    await out.record([{ event: rewrittenEvent(this.#config, out.node, file, before, kept) }])
+    await out.record([{ event }])
   }
 }

@@ -17,6 +17,8 @@ export interface Line {
   readonly end: number
 }
 
+export const isBlank = ({ text }: Pick<Line, 'text'>): boolean => text?.trim() === ''
+
 /**
  * Leaves out a last line that is not complete yet. It is complete if it is a whole object, also without an end of line.
  * @param start the place of the first byte in its file

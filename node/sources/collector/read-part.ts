@@ -34,13 +34,13 @@ export const fingerprint = (sha256: string): string => sha256.slice(0, 24)
 export const chained = (chain: string, { sha256 }: Pick<Line, 'sha256'>): string =>
   hash('sha256', chain + sha256)
 
-function identityOf({ record }: Line, { identity = [] }: LogKind): string | undefined {
+function identityOf({ record }: Line, { identity = [] }: Pick<LogKind, 'identity'>): string | undefined {
   const values = identity.map((path) => at(record, path))
   const isComplete = values.length > 0 && values.every((value) => ['string', 'number'].includes(typeof value))
   return isComplete ? fingerprint(hash('sha256', JSON.stringify(values))) : undefined
 }
 
-export function withLine(part: ReadPart, line: Line, kind: LogKind): ReadPart {
+export function withLine(part: ReadPart, line: Line, kind: Pick<LogKind, 'identity'>): ReadPart {
   const chain = chained(part.chain, line)
   const read = { ...part, end: line.end, lines: part.lines + 1, chain }
   if (!line.record) return read
@@ -73,7 +73,7 @@ export type Comparison =
 export async function compare(
   part: ReadPart,
   lines: AsyncIterable<Line>,
-  kind: LogKind,
+  kind: Pick<LogKind, 'identity'>,
 ): Promise<Comparison> {
   const sampled = new Set(part.sample.map(([line]) => line))
   const chains = new Set(part.sample.map(([, chain]) => chain))

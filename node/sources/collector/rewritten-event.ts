@@ -2,17 +2,16 @@
 import { randomUUID } from 'node:crypto'
 import type { JsonObject } from '../../../src/json.ts'
 import type { LogConfig } from './config.ts'
-import type { ReadPart } from './read-part.ts'
 
 export const REWRITTEN_TYPE = 'dev.quantum-audit-trail.log.rewritten.v1'
 
-/** @param kept fingerprints of lines that the file still has, by which `qat source collector verify` recognizes it */
+/** @param digests of what was read, and of lines that the file still has, by which `qat source collector verify` recognizes it */
 export function rewrittenEvent(
   { name: kind, source }: LogConfig,
   node: string,
   file: string,
-  { lines, chain }: ReadPart,
-  kept: readonly string[],
+  lines: number,
+  digests: { readonly chain: string; readonly kept: string[] } | undefined,
 ): JsonObject {
   return {
     specversion: '1.0',
@@ -22,6 +21,6 @@ export function rewrittenEvent(
     type: REWRITTEN_TYPE,
     subject: source,
     datacontenttype: 'application/json',
-    data: { kind, node, file, lines, chain, kept: [...kept] },
+    data: { kind, node, file, lines, ...digests },
   }
 }

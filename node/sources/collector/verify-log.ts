@@ -15,7 +15,8 @@ import {
   shortDigest,
 } from '../common/log-events.ts'
 import { KINDS } from './config.ts'
-import { type Line, linesIn } from './lines.ts'
+import { JSON_KIND, KIND_ATTRIBUTE } from './kinds/json.ts'
+import { isBlank, type Line, linesIn } from './lines.ts'
 import type { LogFile, OpenLog } from './log-files.ts'
 import { chained, fingerprint } from './read-part.ts'
 import { REWRITTEN_TYPE } from './rewritten-event.ts'
@@ -43,6 +44,8 @@ export interface LogReport extends LogExtent {
   readonly incomplete: readonly PlacedLine[]
   /** Files that could not be read to their end. */
   readonly unreadable?: readonly { readonly file: string; readonly because: string }[]
+  /** If lines are absent: the sources whose events lack digests, because rules encrypt them. */
+  readonly encrypted?: readonly string[]
   /** By reporter: how many events did not count. */
   readonly ignored?: Readonly<Record<string, number>>
 }
@@ -60,6 +63,7 @@ interface Collected {
   /** By short digest: the index of the first entry with this line. */
   readonly lines: Map<string, number>
   readonly rewrites: LoggedEvent[]
+  isEncrypted?: true
 }
 
 /** Throws OperationError if no file can be read at all, and what an invalid ledger throws. */
@@ -91,9 +95,10 @@ export async function verifyLog(
       if (rewrite) rewritten.push({ file, index: rewrite.index, recorded: formatInstant(rewrite.recordedMs) })
       let later: PlacedLine[] = []
       const onCutOff = ({ sha256, end }: Line) => incomplete.push({ file, end, sha256 })
-      for await (const { sha256, end } of linesIn(log.read(0), 0, onCutOff)) {
-        lines++
+      for await (const { sha256, end, text } of linesIn(log.read(0), 0, onCutOff)) {
         const index = own?.lines.get(shortDigest(sha256))
+        if (index === undefined && isBlank({ text })) continue
+        lines++
         if (index === undefined) absent.push({ file, end, sha256 })
         else sources.add(own!.source)
         if (index === undefined || !rewrite) continue
@@ -113,6 +118,7 @@ export async function verifyLog(
   }
   if (failed[0] && lines === 0) throw failed[0].error
   const unreadable = failed.map(({ file, error }) => ({ file, because: error.message }))
+  const encrypted = logs.filter(({ isEncrypted }) => isEncrypted).map(({ source }) => source)
   const ok = lines > 0 && absent.length + rewritten.length + unreadable.length === 0
   return {
     ok,
@@ -124,6 +130,7 @@ export async function verifyLog(
     changed,
     incomplete,
     ...(unreadable.length > 0 && { unreadable }),
+    ...(absent.length > 0 && encrypted.length > 0 && { encrypted }),
     ...ignoredIn(ignored),
     ...extent,
   }
@@ -139,12 +146,21 @@ async function collectedIn(
   const logs = new Map<string, Collected>()
   const kinds = Object.values(KINDS)
   const types = [...kinds.map((kind) => kind.types), REWRITTEN_TYPE]
-  const wanted = { types, collector: COLLECTORS.logs, reporters, ignored, onProgress }
+  const wanted = {
+    types,
+    attribute: KIND_ATTRIBUTE,
+    collector: COLLECTORS.logs,
+    reporters,
+    ignored,
+    onProgress,
+  }
   const { extent, events } = await eventsOfLog(ledger, wanted)
   for await (const event of events) {
     const { type, data, index } = event
     const isRewrite = type === REWRITTEN_TYPE
-    const kind = isRewrite ? KINDS[String(data.kind)] : kinds.find((each) => type.startsWith(each.types))
+    const isMapped = isRewrite ? data.kind === JSON_KIND : event.isMarked
+    const known = isRewrite ? KINDS[String(data.kind)] : kinds.find((each) => type.startsWith(each.types))
+    const kind = isMapped ? { source: undefined } : known
     if (!kind || (isRewrite && event.isByConnector)) continue
     // Each line of a cloud's log names a source of its own, and a rewrite is about the whole file.
     const isNamed = sources?.some((pattern) => matches(pattern, event.source))
@@ -156,7 +172,7 @@ async function collectedIn(
     else if (typeof data.sha256 === 'string') {
       const digest = shortDigest(data.sha256)
       if (!log.lines.has(digest)) log.lines.set(digest, index)
-    }
+    } else if (!event.isByConnector) log.isEncrypted = true
   }
   return { logs: [...logs.values()], extent }
 }

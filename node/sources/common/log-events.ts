@@ -22,6 +22,8 @@ export interface LoggedEvent {
   readonly data: JsonObject
   /** A connector sees single records, so it cannot vouch for files. */
   readonly isByConnector: boolean
+  /** It has the wanted attribute. */
+  readonly isMarked: boolean
 }
 
 /** By reporter: how many events of the wanted types did not count. */
@@ -30,6 +32,8 @@ export type Ignored = Map<string, number>
 interface EventsWanted {
   /** How their types begin. */
   readonly types: readonly string[]
+  /** Events with this attribute are wanted, whatever their type. */
+  readonly attribute?: string
   /** The name of the collector whose events count. */
   readonly collector: string
   /** Others whose events count. */
@@ -71,14 +75,15 @@ async function* eventsFrom(
   start: number,
   log: OpenLog,
   { suite }: LogToRead,
-  { types, collector, reporters, ignored, onProgress }: EventsWanted,
+  { types, attribute, collector, reporters, ignored, onProgress }: EventsWanted,
 ): AsyncGenerator<LoggedEvent> {
   const isOwn = ({ name, kind }: Reporter) =>
     kind === 'connector' || (kind === 'collector' && name === collector)
+  const signs = attribute === undefined ? types : [...types, attribute]
   // Most entries need not be parsed. A type is in the text as it is, unless the sender has escaped characters.
   const mayMatter = ({ buffer, byteOffset, length }: Uint8Array) => {
     const bytes = Buffer.from(buffer, byteOffset, length)
-    return types.some((type) => bytes.includes(type)) || bytes.includes('\\u') || bytes.includes('\\/')
+    return signs.some((sign) => bytes.includes(sign)) || bytes.includes('\\u') || bytes.includes('\\/')
   }
   const range = { start, mayMatter, suite, submitters: await log.submitters(start) }
   for await (const { seal, entries } of eventBlocks(log, range)) {
@@ -86,12 +91,22 @@ async function* eventsFrom(
       for (const event of kind === 'events' ? events : []) {
         if (!isObject(event.data)) continue
         const { source, type, subject } = event
-        if (!types.some((each) => type.startsWith(each))) continue
+        const isMarked = attribute !== undefined && attribute in event
+        if (!isMarked && !types.some((each) => type.startsWith(each))) continue
         const reporter = reporterOf(submitter, event)
         const isNamed = reporters.includes(reporter.name)
         const isByConnector = !isNamed && reporter.kind === 'connector'
         if (isNamed || isOwn(reporter))
-          yield { index, recordedMs: seal.time, source, type, subject, data: event.data, isByConnector }
+          yield {
+            index,
+            recordedMs: seal.time,
+            source,
+            type,
+            subject,
+            data: event.data,
+            isByConnector,
+            isMarked,
+          }
         else ignored.set(reporter.name, (ignored.get(reporter.name) ?? 0) + 1)
       }
     }

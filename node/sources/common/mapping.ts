@@ -8,7 +8,7 @@ import { type Static, Type } from 'typebox'
 import { errorMessage, FormatError } from '../../../src/errors.ts'
 import { type Json, type JsonObject, UNPRINTABLE } from '../../../src/json.ts'
 import { actionOf, RECORD_ACTIONS } from '../../capture/record-actions.ts'
-import { checkSchema } from '../../platform/check-schema.ts'
+import { schemaFault } from '../../platform/check-schema.ts'
 import { inFile } from '../../platform/files.ts'
 import { editedText } from '../../platform/json-fault.ts'
 import { parseTime } from '../../platform/times.ts'
@@ -17,7 +17,7 @@ import { type MappedValue, readMappedValue } from './mapped-value.ts'
 import { type RecordPath, readPath, scalarText } from './record-path.ts'
 
 const ATTRIBUTES = ['id', 'type', 'subject', 'time']
-const TEXTS = [...ATTRIBUTES, 'actor', 'action', 'object', 'outcome', 'purpose']
+const TEXTS = [...ATTRIBUTES, 'actor', 'action', 'object', 'outcome', 'purpose', 'recipient']
 const FIELDS = [...TEXTS, 'before', 'after']
 /** Every record should have these, if the mapping names them. */
 const EXPECTED = [...ATTRIBUTES, 'actor']
@@ -42,6 +42,8 @@ export const MappingSetting = Type.Union([Type.String({ minLength: 1 }), Type.Ob
 })
 
 export interface Mapping {
+  /** To notice a change. */
+  readonly written: Json
   /** By name, those of `data` first. */
   readonly fields: ReadonlyMap<string, MappedValue>
   /** Where a delivery has its list of records. */
@@ -63,7 +65,8 @@ export function loadMapping(dir: string, setting: Static<typeof MappingSetting>)
 
 /** Throws FormatError. */
 export function readMapping(config: Json): Mapping {
-  checkSchema(MappingConfig, config, ['mapping'])
+  const fault = schemaFault(MappingConfig, config, ['mapping'])
+  if (fault) throw unfit(`${fault.why} Fields of your own belong in "mapping.data", each as "name: path".`)
   const { data = {}, records, ...named } = config as JsonObject
   if (named.type === undefined && named.action === undefined)
     throw new FormatError('missing-field', '"mapping" needs "type" or "action".')
@@ -78,7 +81,7 @@ export function readMapping(config: Json): Mapping {
   const own = [...fields.keys()]
   for (const name of FIELDS.filter((each) => each in named))
     fields.set(name, readMappedValue(named[name]!, ['mapping', name], own))
-  return { fields, ...(typeof records === 'string' && { records: readPath(records) }) }
+  return { written: config, fields, ...(typeof records === 'string' && { records: readPath(records) }) }
 }
 
 /**

@@ -3,19 +3,24 @@
 import { basename, join, resolve } from 'node:path'
 import { type Static, Type } from 'typebox'
 import { errorMessage } from '../../../src/errors.ts'
+import { isUriReference } from '../../../src/ledger/uri.ts'
 import { compareFingerprints } from '../../folder/fingerprints.ts'
 import { FILES, FolderError } from '../../folder/layout.ts'
 import { parseBrokerAddress } from '../../platform/broker.ts'
 import { readTextFile } from '../../platform/files.ts'
 import { text } from '../../platform/setting.ts'
 import { isSafeForTokens } from '../../rpc/host.ts'
+import { loadMapping, MappingSetting } from '../common/mapping.ts'
 import { CONNECTORS } from './connectors/list.ts'
+import type { Connector } from './delivery/connector.ts'
 import { isFor, type Secret } from './delivery/schemes.ts'
+import { JSON_CONNECTOR, jsonConnector } from './json-connector.ts'
 import type { ApiAccess, Hook } from './receive.ts'
 import type { Stream } from './stream-desk.ts'
 
 /** Somebody who sees one delivery can try secrets on it, as fast as a machine allows. */
 const SECRET_CHARS_MIN = 16
+const CONNECTOR_NAMES = [...Object.keys(CONNECTORS), JSON_CONNECTOR].sort()
 
 const name = (description: string) => Type.String({ pattern: '^[a-z0-9][a-z0-9-]{0,63}$', description })
 const ONE_PLACE = { additionalProperties: false, minProperties: 1, maxProperties: 1 }
@@ -70,7 +75,7 @@ export const WebhooksConfig = Type.Object(
         Type.Object(
           {
             name: name('The last part of the address: /webhooks/NAME'),
-            connector: Type.Enum(Object.keys(CONNECTORS), {
+            connector: Type.Enum(CONNECTOR_NAMES, {
               description: 'Connector for the sending system',
             }),
             secrets: Type.Optional(
@@ -99,6 +104,7 @@ export const WebhooksConfig = Type.Object(
                 },
               ),
             ),
+            mapping: Type.Optional(MappingSetting),
             redeliver: Type.Optional(
               api(
                 "GitHub only: the hook's API address, to request redelivery of missed deliveries",
@@ -124,12 +130,13 @@ export const WebhooksConfig = Type.Object(
             name: name('Name of the stream in entries'),
             from: text('nats://host:4222/STREAM or kafka://host:9092/TOPIC'),
             connector: Type.Optional(
-              Type.Enum(Object.keys(CONNECTORS), {
+              Type.Enum(CONNECTOR_NAMES, {
                 default: 'cloudevents',
                 description: 'Connector for the system that writes the messages',
               }),
             ),
             source: text("Pattern of the event sources that the stream's producers may use"),
+            mapping: Type.Optional(MappingSetting),
           },
           { additionalProperties: false },
         ),
@@ -191,7 +198,8 @@ export async function openHooks(
           throw refuse('It needs "secrets", "entra" or "google", and only one of them.')
         if (entra?.authority !== undefined && !isSafeForTokens(entra.authority))
           throw refuse('"entra.authority" must be an address such as https://login.microsoftonline.us.')
-        const { verify } = CONNECTORS[connector]!
+        const opened = openConnector(dir, hooks[i]!, refuse)
+        const { verify } = opened
         const isKnown = (place: Static<typeof SecretPlace>) => place.file !== undefined || env !== undefined
         const read = async (place: Static<typeof SecretPlace>): Promise<Secret> => {
           const from = place.file ?? place.env!
@@ -245,7 +253,7 @@ export async function openHooks(
         }
         return {
           name,
-          connector: CONNECTORS[connector]!,
+          connector: opened,
           secrets: own,
           ...(corruptSecret && { corruptSecret }),
           source,
@@ -262,23 +270,42 @@ export async function openHooks(
   )
 }
 
+export interface SenderConfig {
+  readonly connector?: string
+  readonly mapping?: Static<typeof MappingSetting>
+  readonly source: string
+  readonly fields?: readonly string[]
+}
+
+export function openConnector(
+  dir: string,
+  { connector = 'cloudevents', mapping, source, fields }: SenderConfig,
+  refuse: (why: string) => Error,
+): Connector {
+  if ((connector === JSON_CONNECTOR) !== (mapping !== undefined))
+    throw refuse('"connector: json" needs "mapping", and no other connector takes it.')
+  if (mapping === undefined) return CONNECTORS[connector]!
+  if (fields) throw refuse('List the fields in "mapping.data" instead of "fields".')
+  if (!isUriReference(source)) throw refuse('"source" must be an address, such as https://app.example.')
+  try {
+    return jsonConnector(loadMapping(dir, mapping))
+  } catch (error) {
+    throw refuse(errorMessage(error))
+  }
+}
+
 /** Throws FolderError as `openHooks`. */
 export function openStreams(dir: string, { streams = [] }: Static<typeof WebhooksConfig>): readonly Stream[] {
-  return streams.map(({ name, from, connector = 'cloudevents', source }, i) => {
+  return streams.map(({ name, from, source }, i) => {
     const refuse = (why: string) =>
       new FolderError(
         'folder-damaged',
         `${join(dir, FILES.config)} is not usable: "webhooks.streams[${i}]": ${why}`,
       )
     if (streams.findIndex((other) => other.name === name) !== i) throw refuse(`The name "${name}" is taken.`)
+    const connector = openConnector(dir, streams[i]!, refuse)
     try {
-      return {
-        name,
-        address: parseBrokerAddress(from),
-        connector: CONNECTORS[connector]!,
-        source,
-        secrets: [],
-      }
+      return { name, address: parseBrokerAddress(from), connector, source, secrets: [] }
     } catch (error) {
       throw refuse(errorMessage(error))
     }

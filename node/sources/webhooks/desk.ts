@@ -9,6 +9,7 @@ import type { Inbox } from './inbox.ts'
 import { keepAll } from './keep-all.ts'
 import type { Received, Taken } from './receive.ts'
 import { compareWaiting, isRepeated } from './repeated.ts'
+import type { SealPorts } from './seal-delivery.ts'
 
 /** These concern the key of this node, because the events fit the webhook's own source. A change of members may lift them. */
 const OWN_REFUSALS: readonly string[] = ['unknown-key', 'not-permitted']
@@ -27,8 +28,9 @@ export function take(
   received: Received,
   inbox: Pick<Inbox, 'add' | 'with'>,
   ports: DeskPorts,
+  sealing: SealPorts,
 ): Promise<readonly Taken[]> {
-  return keepAll(received, (each) => keep(each, inbox, ports))
+  return keepAll(received, (each) => keep(each, inbox, ports), sealing)
 }
 
 async function keep(

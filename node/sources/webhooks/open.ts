@@ -14,6 +14,7 @@ import { webhookMethods } from './methods.ts'
 import type { Received } from './receive.ts'
 import { Recorder } from './recorder.ts'
 import { webhookRoutes } from './routes.ts'
+import { digestKeys } from './seal-delivery.ts'
 import { findingsFollower } from './sonarqube-findings.ts'
 import type { StreamPorts } from './streams.ts'
 
@@ -39,7 +40,10 @@ const findingsOf = ({ hooks }: Senders) =>
   hooks.flatMap(({ name, source, findings }) => (findings ? [{ name, source, findings }] : []))
 
 /** What comes from other files than qat.yaml. */
-const secretsOf = ({ hooks }: Senders) => hooks.map(({ secrets, redeliver }) => ({ secrets, redeliver }))
+const filesOf = ({ hooks, streams }: Senders) => [
+  hooks.map(({ secrets, redeliver }) => ({ secrets, redeliver })),
+  [...hooks, ...streams].map(({ connector }) => connector.mapping?.written),
+]
 
 const disabledText = (name: string): string =>
   `The webhook ${name} is disabled, because its secret is corrupt. Restore the file that the node's log names, and run "qat node reload".`
@@ -64,13 +68,14 @@ export async function open(
   let recording: Promise<void> | undefined
   let asking = Promise.resolve()
   let askAgain = () => {}
+  const { dir, clock, logger, meters, sealRules, sealEvents } = kernel
+  const sealing = { sealRules, sealEvents, digestKey: digestKeys(dir, () => senders.hooks) }
   const record = async (received: Received) => {
-    const taken = await take(received, inbox, kernel)
+    const taken = await take(received, inbox, kernel, sealing)
     recorder.arrived()
     return taken
   }
-  const { dir, clock, logger, meters } = kernel
-  const ports = { dir, clock, logger, meters, take: record, messages: meterStreams(kernel) }
+  const ports = { dir, clock, logger, meters, sealRules, take: record, messages: meterStreams(kernel) }
   const findingsFollowers = () => findingsOf(senders).map((hook) => findingsFollower(hook, kernel, record))
   let followers = findingsFollowers()
   return {
@@ -96,7 +101,7 @@ export async function open(
     async reload(changed = {}) {
       const next = await openSenders(kernel.dir, changed, process.env)
       const isSame =
-        isDeepStrictEqual(changed, settings) && isDeepStrictEqual(secretsOf(next), secretsOf(senders))
+        isDeepStrictEqual(changed, settings) && isDeepStrictEqual(filesOf(next), filesOf(senders))
       if (isSame) return 'unchanged'
       return () => {
         const hasOtherFindings = !isDeepStrictEqual(findingsOf(next), findingsOf(senders))

@@ -12,7 +12,7 @@ import { cdeventKind } from '../../capture/declaration.ts'
 import { textAt } from '../../capture/members.ts'
 import { createRedactor, type Redactor } from '../../capture/redaction/redactor.ts'
 import type { Connector, Delivery } from './delivery/connector.ts'
-import { BadRecord, type Mapped } from './delivery/records.ts'
+import { BadRecord, type Mapped, PartialRecord } from './delivery/records.ts'
 import type { Secret } from './delivery/schemes.ts'
 import { atOnce, type Steps } from './steps.ts'
 import { unreadableEvent } from './unreadable.ts'
@@ -26,7 +26,7 @@ export interface Sender {
 
 export interface ReadDelivery {
   readonly events: readonly JsonObject[]
-  /** For each event that is an unreadable one, why. */
+  /** For each event that is an unreadable one or lacks mapped fields, why. */
   readonly faults: readonly (QatError | undefined)[]
   /** The body as a whole could not be read. */
   readonly isUnreadable?: true
@@ -53,6 +53,11 @@ export function* readInSteps(sender: Sender, delivery: Delivery, who: string): S
     if (each instanceof BadRecord) {
       faults[i] = each.error
       return unreadableEvent(delivery.source, each.sha256, each.error.code, each.place)
+    }
+    if (each instanceof PartialRecord) {
+      const event = eventFor(each.event, i)
+      faults[i] ??= each.error
+      return event
     }
     const result = admit(each, sender, delivery.source, who)
     faults[i] = result.error

@@ -45,6 +45,8 @@ export interface Received {
   readonly sender: Principal
   /** The sender wrote the events itself: see Connector. */
   readonly isVerbatim?: true
+  /** A mapping has made the events. */
+  readonly isMapped?: true
   /** The sender acts on the status. If none of its events can be recorded, it gets the error, and nothing is kept. */
   readonly mayRefuse?: true
 }
@@ -55,7 +57,7 @@ export interface Taken {
   readonly id: Json
   /** The ledger had it already, or it waits for the ledger. */
   readonly duplicate?: true
-  /** Why the ledger gets only its digest. */
+  /** Why the ledger gets a substitute, or an event that lacks mapped fields. */
   readonly error?: { readonly code: string; readonly message: string }
 }
 
@@ -71,7 +73,7 @@ export function* receiveInSteps(
   proof?: Proof,
 ): Steps<Received & Pick<ReadDelivery, 'faults'>> {
   const { scheme, key, covers } = proof ?? authenticate(hook, request, now)
-  const { isVerbatim, protocol } = hook.connector
+  const { isVerbatim, mapping, protocol } = hook.connector
   const { digest, events, faults, isUnreadable } = yield* read(hook, request, covers)
   const mayRefuse = isVerbatim && !protocol
   const [first] = faults
@@ -81,7 +83,7 @@ export function* receiveInSteps(
   }
   const verified = { scheme, key, covers, verified: formatInstant(now), bodysha256: digest }
   // The sender has written the event, and could name anybody in it.
-  const claims = { ...verified, ...(isVerbatim && { verbatim: true }) }
+  const claims = { ...verified, ...((isVerbatim || mapping) && { verbatim: true }) }
   const name = `webhook/${hook.name}`
   const { source, mixedBatches } = hook
   const sender = {
@@ -91,7 +93,14 @@ export function* receiveInSteps(
     types: ['*'],
     ...(mixedBatches && { mixedBatches }),
   }
-  return { events, faults, sender, ...(isVerbatim && { isVerbatim }), ...(mayRefuse && { mayRefuse }) }
+  return {
+    events,
+    faults,
+    sender,
+    ...(isVerbatim && { isVerbatim }),
+    ...(mapping && { isMapped: true }),
+    ...(mayRefuse && { mayRefuse }),
+  }
 }
 
 export function receive(hook: Hook, request: Request, now: number, proof?: Proof): Received {

@@ -5,6 +5,7 @@ import { repeats } from '../../../src/ledger/event.ts'
 import { eventsIn } from '../../api/own-event.ts'
 import { textAt } from '../../capture/members.ts'
 import type { EventVerdict, Reader } from '../../kernel/service.ts'
+import { hasKeyedId } from '../common/digests.ts'
 import { type Inbox, type Kept, nameOf } from './inbox.ts'
 import type { Received } from './receive.ts'
 
@@ -29,8 +30,17 @@ export async function isRepeated(
   const record = textAt(event, 'data.sha256')
   return eventsIn(found).some(
     (each) =>
-      digestIn(each.authclaims) === digestIn(sender.claims) ||
+      hasSameBody(event, sender.claims, each.authclaims) ||
       (record !== undefined && textAt(each, 'data.sha256') === record),
+  )
+}
+
+/** For two events with one id. Where the claims have no digest, only an id that was derived from one can tell. */
+function hasSameBody(event: JsonObject | undefined, claims: unknown, otherClaims: unknown): boolean {
+  const digest = digestIn(claims)
+  if (digest !== undefined) return digest === digestIn(otherClaims)
+  return (
+    event !== undefined && (hasKeyedId(event) || /^(?:[0-9a-f]{64}|[0-9a-f]{32}-\d+$)/.test(String(event.id)))
   )
 }
 
@@ -52,7 +62,7 @@ export function compareWaiting(
   return events.map((event) => {
     const name = nameOf(event)
     const kept = inbox.with(name)
-    if (kept && !isVerbatim && digestIn(kept.sender.claims) === digestIn(sender.claims))
+    if (kept && !isVerbatim && hasSameBody(event, sender.claims, kept.sender.claims))
       return { duplicate: true }
     const earlier = here.get(name) ?? (kept && eventIn(kept, name))
     here.set(name, earlier ?? event)
@@ -65,14 +75,17 @@ export function compareWaiting(
 }
 
 /** What an event has in common with each replay of its delivery, also if somebody changes the headers. */
-export function replayKey(event: JsonObject, { sender, isVerbatim }: Omit<Received, 'events'>): string {
-  const content = (isVerbatim ? undefined : digestIn(sender.claims)) ?? event
+export function replayKey(
+  event: JsonObject,
+  { sender, isVerbatim, isMapped }: Omit<Received, 'events'>,
+): string {
+  const content = (isVerbatim || isMapped ? undefined : digestIn(sender.claims)) ?? event
   return createHash('sha256')
     .update(JSON.stringify([nameOf(event), content]))
     .digest('base64')
 }
 
-/** The digest of the body in a sender's claims. Streams have none. */
+/** The digest of the body in a sender's claims. Streams and encrypted deliveries have none. */
 export function digestIn(claims: unknown): string | undefined {
   return typeof claims === 'string' ? /"bodysha256":"([0-9a-f]{64})"/.exec(claims)?.[1] : undefined
 }

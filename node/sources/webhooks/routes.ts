@@ -3,6 +3,7 @@
  * sending after some answers with 4xx. So these are for faults of the sender alone.
  */
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
+import { FormatError } from '../../../src/errors.ts'
 import { publicError } from '../../api/errors.ts'
 import type { Kernel } from '../../kernel/kernel.ts'
 import { ServiceError } from '../../kernel/service.ts'
@@ -13,6 +14,7 @@ import { httpRefusal } from '../../rpc/http-errors.ts'
 import { BODY_BYTES_MAX, ENCODINGS, isCompressed } from './delivery/encoding.ts'
 import type { Request } from './delivery/schemes.ts'
 import { authenticate, type Hook, type Received, receiveInSteps, type Taken } from './receive.ts'
+import { messageForLog } from './seal-delivery.ts'
 import { inTurns } from './steps.ts'
 
 const SMALL_BODY_BYTES = 262_144
@@ -24,7 +26,7 @@ const MEDIA_TYPE = /^[\w!#$%&'*+.^`|~-]+\/[\w!#$%&'*+.^`|~-]+\s*(?:;|$)/
  */
 export function webhookRoutes(
   hooks: () => readonly Hook[],
-  kernel: Pick<Kernel, 'clock' | 'meters' | 'logger'>,
+  kernel: Pick<Kernel, 'clock' | 'meters' | 'logger' | 'sealRules'>,
   take: (received: Received) => Promise<readonly Taken[]>,
 ): (app: FastifyInstance) => void {
   const deliveries = kernel.meters.counter('webhook_deliveries_total', 'Webhook deliveries', [
@@ -42,10 +44,13 @@ export function webhookRoutes(
     if (hook) return hook
     throw new ServiceError('not-found', 'This node has no webhook at that address.')
   }
-  const noteRefusal = ({ name }: Hook, error: unknown) => {
+  const noteRefusal = (hook: Hook, error: unknown) => {
+    const { name } = hook
     const { code = 'internal', message } = publicError(error) ?? {}
     deliveries.inc({ hook: name, outcome: code })
-    logger.warn({ from: name, code, error: message }, 'a delivery to a webhook is not recorded')
+    const isAboutBody = error instanceof FormatError || code === 'forbidden'
+    const why = isAboutBody ? messageForLog(message, hook, kernel.sealRules()) : message
+    logger.warn({ from: name, code, error: why }, 'a delivery to a webhook is not recorded')
   }
   /** The server counts only the bytes that arrive, and a delivery can grow far beyond them. */
   const large = new SerialQueue()
@@ -79,8 +84,13 @@ export function webhookRoutes(
     const errors = events.flatMap(({ id, error }) => (error ? [{ id, ...error }] : []))
     deliveries.inc({ hook: hook.name, outcome: errors.length > 0 ? 'unreadable' : 'recorded' })
     for (const { id, code, message } of errors) {
-      const facts = { from: hook.name, code, error: message, event: id }
-      logger.warn(facts, 'only the digest of a record of a delivery is recorded')
+      const facts = {
+        from: hook.name,
+        code,
+        error: messageForLog(message, hook, kernel.sealRules()),
+        event: id,
+      }
+      logger.warn(facts, 'a record of a delivery is not recorded as it was sent')
     }
     const { protocol } = hook.connector
     if (!protocol) return reply.code(202).send({ events })

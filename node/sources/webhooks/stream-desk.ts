@@ -9,6 +9,7 @@ import type { Connector } from './delivery/connector.ts'
 import type { Request } from './delivery/schemes.ts'
 import { type ReadDelivery, readDelivery, unreadableDelivery } from './read-delivery.ts'
 import type { Received, Taken } from './receive.ts'
+import { messageForLog } from './seal-delivery.ts'
 import { ownSource } from './unreadable.ts'
 
 export interface Stream {
@@ -32,13 +33,13 @@ interface ReadMessage extends ReadDelivery {
   readonly message: Message
 }
 
-/** `kept`: its events are on the disk. `refused`: the ledger gets only the digest of a record in it. `later`: it must come again. */
+/** `kept`: its events are on the disk. `refused`: the ledger gets a substitute for a record in it. `later`: it must come again. */
 export type Outcome = 'kept' | 'refused' | 'later'
 
 export type Take = (received: Received) => Promise<readonly Taken[]>
 type Fault = NonNullable<Taken['error']>
 
-export interface DeskPorts {
+export interface DeskPorts extends Pick<Kernel, 'sealRules'> {
   readonly take: Take
   readonly clock: Pick<Kernel['clock'], 'now'>
   readonly logger: Pick<Logger, 'warn'>
@@ -91,7 +92,12 @@ export class StreamDesk {
     const sender = { name: `stream/${name}`, claims: JSON.stringify(claims), sources: [source], types: ['*'] }
     try {
       const events = read.flatMap((each) => each.events)
-      const taken = await take({ events, sender, ...(connector.isVerbatim && { isVerbatim: true }) })
+      const taken = await take({
+        events,
+        sender,
+        ...(connector.isVerbatim && { isVerbatim: true }),
+        ...(connector.mapping && { isMapped: true }),
+      })
       let at = 0
       for (const { message, events, faults } of read) {
         const fault =
@@ -110,9 +116,10 @@ export class StreamDesk {
     return 'later'
   }
 
-  #refuse({ place }: Message, { code, message: why }: Fault): Outcome {
+  #refuse({ place }: Message, { code, message }: Fault): Outcome {
+    const why = messageForLog(message, this.#stream, this.#ports.sealRules())
     const facts = { from: `stream/${this.#stream.name}`, code, error: why, place }
-    this.#ports.logger.warn(facts, 'only the digest of a record of a stream is recorded')
+    this.#ports.logger.warn(facts, 'a record of a stream is not recorded as it was sent')
     this.#ports.count(code)
     return 'refused'
   }

@@ -1,4 +1,5 @@
 /** Takes events from streams of messages. The server keeps the position in a stream, and nodes share its messages. */
+import type { Kernel } from '../../kernel/kernel.ts'
 import { OperationError } from '../../platform/operation-error.ts'
 import type { Source } from '../../plugin/source.ts'
 import { type RunnerPorts, runSource } from '../../plugin/source-runner.ts'
@@ -13,7 +14,7 @@ const FOLLOW: Readonly<Record<Stream['address']['kind'], () => Promise<Follow>>>
   kafka: async () => (await import('./kafka-stream.ts')).followKafka,
 }
 
-export interface StreamPorts extends RunnerPorts {
+export interface StreamPorts extends RunnerPorts, Pick<Kernel, 'sealRules'> {
   readonly take: Take
   readonly messages: ReturnType<typeof meterStreams>
 }
@@ -29,7 +30,7 @@ export async function startStreams(
   )
 }
 
-function streamSource(stream: Stream, { messages }: StreamPorts): Source<Take> {
+function streamSource(stream: Stream, { messages, sealRules }: StreamPorts): Source<Take> {
   const name = `stream/${stream.name}`
   const count = (outcome: string) => messages.inc({ stream: stream.name, outcome })
   // It outlasts a connection, so that reconnecting does not hide a full inbox.
@@ -64,7 +65,7 @@ function streamSource(stream: Stream, { messages }: StreamPorts): Source<Take> {
         isBlocked = false
       }
       const follow = await FOLLOW[stream.address.kind]()
-      await follow(stream, new StreamDesk(stream, { take, clock, logger, count }), signal, onAlive)
+      await follow(stream, new StreamDesk(stream, { take, clock, logger, count, sealRules }), signal, onAlive)
       if (isBlocked) return RECONNECT_MS
       throw new OperationError('connection-lost', `The connection to ${stream.address.name} has ended.`)
     },

@@ -41,6 +41,7 @@ describe('POST /webhooks/NAME', () => {
       () => hooks,
       {
         clock: systemClock,
+        sealRules: () => [],
         meters: createMeters({}),
         logger: pino({}, { write: (line) => logged.push(line) }),
       },

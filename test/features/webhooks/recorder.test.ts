@@ -69,7 +69,11 @@ describe('a node that takes webhooks', () => {
     await running
   }
   const post = async (received: Received) => {
-    const taken = await take(received, inbox, kernel())
+    const taken = await take(received, inbox, kernel(), {
+      sealRules: () => [],
+      sealEvents: assert.fail,
+      digestKey: assert.fail,
+    })
     recorder.arrived()
     return taken
   }
@@ -271,6 +275,32 @@ describe('a node that takes webhooks', () => {
     await passes(1_000)
     assert.equal(inbox.size, 0)
     assert.match(recorded.join(), new RegExp(`^1/${HASH.slice(0, 32)},unreadable-\\w+$`))
+  })
+
+  it("records a stream's other message under a used id, and takes a derived id for a repeat", async () => {
+    await stop()
+    for (const id of ['1', HASH]) {
+      for (const type of ['first', 'second']) {
+        const { events, sender } = delivery(id, '/a', type)
+        await post({ events, sender: { ...sender, claims: '{}' } })
+      }
+    }
+    await start()
+    await passes(250)
+    assert.match(recorded.join(), new RegExp(`^1,1/\\w{32},${HASH}$`))
+  })
+
+  it('moves no ciphertext to another id, under which nobody could decrypt it', async () => {
+    const submitted: JsonObject[] = []
+    refuse = (event) =>
+      submitted.push(event) > 1
+        ? undefined
+        : new RefusedError('event-conflict', 'The id is taken.', { id: HASH })
+    const { events, sender } = delivery('1')
+    const data = { actor: 'ada', after: { $sealed: { key: HASH, commitment: HASH, ciphertext: 'AAAA' } } }
+    await post({ events: [{ ...events[0]!, data }], sender: { ...sender, claims: '{}' } })
+    await passes(1_000)
+    assert.deepEqual(submitted[1]!.data, { actor: 'ada', after: '[not recorded: id conflict]' })
   })
 
   it('gives up an event only if the ledger has other ones with its id and with that of its substitute', async () => {

@@ -97,6 +97,7 @@ describe('messages of a stream', () => {
         clock: { now: () => 0 },
         logger: { warn: () => {} },
         count: () => {},
+        sealRules: () => [],
         async take({ events }) {
           taken.push(events.length)
           return events.map(({ source, id }) => ({ source: source!, id: id! }))

@@ -32,7 +32,12 @@ describe('a webhook with tokens of Entra', () => {
     entra = await startJobIssuer()
     const options = { tenant: TENANT, audience: AUDIENCE, authority: entra.issuer }
     const hooks = await openHooks('/node', { hooks: [{ ...hook, entra: options }] }, {})
-    const kernel = { clock: systemClock, meters: createMeters({}), logger: pino({ level: 'silent' }) }
+    const kernel = {
+      clock: systemClock,
+      sealRules: () => [],
+      meters: createMeters({}),
+      logger: pino({ level: 'silent' }),
+    }
     const routes = webhookRoutes(
       () => hooks,
       kernel,

@@ -126,6 +126,10 @@ function textOf(from: string, report: LogReport): string {
     ...listed(['NOT IN THE LEDGER', 'ENDS AT BYTE', 'FILE'], cells(absent)),
     ...listed(['CUT OFF, NOT COMPARED', 'ENDS AT BYTE', 'FILE'], cells(report.incomplete)),
     ...listed(['COULD NOT BE READ'], report.unreadable?.map(({ because }) => [because]) ?? []),
+    ...listed(
+      ['ENCRYPTED BY RULES, SO THEIR LINES CANNOT BE FOUND'],
+      report.encrypted?.map((source) => [source]) ?? [],
+    ),
     ...ignoredText(report.ignored),
     ...prunedText(report),
     verdictOf(report),

@@ -1,6 +1,7 @@
 /** What the collector must know of a kind of log. */
 import type { JsonObject } from '../../../../src/json.ts'
 import type { Happening } from '../../common/event.ts'
+import type { Mapping } from '../../common/mapping.ts'
 
 export interface LogKind {
   /** How the types of its events begin. */
@@ -11,4 +12,9 @@ export interface LogKind {
   readonly identity?: readonly string[]
   /** The source of its events begins with the one in qat.yaml, or with `source`. */
   readonly happeningOf: (record: JsonObject, source: string) => Happening
+}
+
+/** A log whose records a mapping describes. */
+export interface MappedKind extends Omit<LogKind, 'happeningOf'> {
+  readonly mapping: Mapping
 }

@@ -24,6 +24,7 @@ interface GatewayOptions extends GlobalOptions {
   readonly rpc: string
   readonly otherRpc?: readonly string[]
   readonly ledger?: string
+  readonly policy?: string
   readonly host: string
   readonly port: number
   readonly logLevel: string
@@ -62,6 +63,7 @@ export function addGatewayCommand(program: Command): void {
         'name of the ledger, needed to start before any node has been reached',
       ).argParser(ledgerOrigin),
     )
+    .option('--policy <file>', 'trust policy, needed with "vault.rules" (default: the pinned one)')
     .option('--host <address>', 'address to listen on', hostName, '127.0.0.1')
     .option('--port <number>', 'port to listen on', wholeNumber(0, 65_535), 8470)
     .addOption(trustProxyOption())
@@ -81,6 +83,7 @@ async function start(options: GatewayOptions): Promise<void> {
     passphraseFor,
     nodes: [rpc, ...otherRpc],
     ledger,
+    policy: options.policy,
     listen: { host, port },
     isProxy: proxiesIn(trustProxy),
     logLevel,

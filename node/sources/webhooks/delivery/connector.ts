@@ -1,5 +1,6 @@
 /** What a connector is: how one kind of sender proves itself, and which events its deliveries become. */
 import type { Declaration } from '../../../capture/declaration.ts'
+import type { Mapping } from '../../common/mapping.ts'
 import type { Mapped } from './records.ts'
 import type { Request, Scheme } from './schemes.ts'
 
@@ -10,6 +11,8 @@ export interface Connector {
   readonly verify: readonly Scheme[]
   /** The sender writes the content of the events itself, and it is passed on as it is. */
   readonly isVerbatim?: true
+  /** A mapping makes the events, so the sender chooses their types and actors. */
+  readonly mapping?: Mapping
   /** What its events are evidence of. Only senders whose types are chosen by the user have none. */
   readonly evidence?: Declaration
   /**

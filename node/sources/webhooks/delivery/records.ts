@@ -22,10 +22,21 @@ export class BadRecord {
   }
 }
 
-export type Mapped = JsonObject | BadRecord
+/** A record whose event lacks some of the fields that its mapping names. */
+export class PartialRecord {
+  readonly event: JsonObject
+  readonly error: FormatError
+
+  constructor(event: JsonObject, error: FormatError) {
+    this.event = event
+    this.error = error
+  }
+}
+
+export type Mapped = JsonObject | PartialRecord | BadRecord
 
 /** The event of one record, or a BadRecord if `read` throws FormatError. */
-export function readRecord(record: Uint8Array | string, read: () => JsonObject): Mapped {
+export function readRecord<T>(record: Uint8Array | string, read: () => T): T | BadRecord {
   try {
     return read()
   } catch (error) {

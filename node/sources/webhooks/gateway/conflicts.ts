@@ -1,6 +1,8 @@
 /** What a webhook gateway records if the ledger has another event with the source and id of one in its spool. */
 import type { JsonObject } from '../../../../src/json.ts'
 import { asGiven } from '../../../../src/ledger/filled-in.ts'
+import { sealedFields } from '../../../../src/ledger/sealed.ts'
+import { hasKeyedId } from '../../common/digests.ts'
 import { substituteFor } from '../keep-all.ts'
 import type { Hook, Received } from '../receive.ts'
 import { digestIn } from '../repeated.ts'
@@ -13,7 +15,8 @@ const RENAMED = /\/[0-9a-f]{32}$/
 
 /**
  * The delivery with the substitute that a node would record. `repeated` if the ledger has this body already, which a gateway
- * can tell only from the id, since it cannot read the ledger. Undefined if the sender is no longer configured.
+ * can tell only from the id, since it cannot read the ledger. Undefined if the sender is no longer configured, or the
+ * event is encrypted.
  */
 export function substituteOf(spooled: JsonObject, senders: Senders): Received | 'repeated' | undefined {
   const name = String(spooled.authid)
@@ -27,6 +30,9 @@ export function substituteOf(spooled: JsonObject, senders: Senders): Received | 
   const id = String(event.id)
   const digest = digestIn(claims)
   if (!isVerbatim && digest !== undefined && id.startsWith(digest)) return 'repeated'
+  if (!isVerbatim && hasKeyedId(event)) return 'repeated'
+  // Its ciphertexts are bound to this id, and the dead-letter queue keeps them.
+  if (sealedFields(event).length > 0) return undefined
   if (!isVerbatim && RENAMED.test(id)) {
     const original = { ...event, id: id.replace(RENAMED, '') }
     if (substituteFor(original, 'event-conflict', received).id === id) return 'repeated'

@@ -85,18 +85,22 @@ export class Forwarder {
     this.#nodes = new NodeList(options.nodes)
   }
 
-  /** Signs the events. Answers when they are on the disk, for each of them. Throws SpoolError. */
-  submitEvents({ events, ...about }: Received): Promise<readonly EventAnswer[]> {
-    const answers = events.map((event) => answerFor(() => this.#submitOnce(event, about)))
+  /**
+   * Signs the events. Answers when they are on the disk, for each of them. Throws SpoolError.
+   * @param clear the delivery before its encryption, by which a replay is recognized
+   */
+  submitEvents(received: Received, clear = received): Promise<readonly EventAnswer[]> {
+    const answers = received.events.map((event, i) =>
+      answerFor(() => this.#submitOnce(event, received.sender, replayKey(clear.events[i]!, clear))),
+    )
     void this.#writes.run(() => this.#writeAll())
     return Promise.all(answers)
   }
 
-  async #submitOnce(event: JsonObject, about: Omit<Received, 'events'>): Promise<Submission> {
-    const key = replayKey(event, about)
+  async #submitOnce(event: JsonObject, sender: Principal, key: string): Promise<Submission> {
     const earlier = this.#recent.get(key)
     if (earlier === undefined) {
-      const written = this.#submit(event, about.sender)
+      const written = this.#submit(event, sender)
       this.#recent.set(key, written)
       if (this.#recent.size > RECENT_MAX) this.#recent.delete(this.#recent.keys().next().value!)
       written.catch(() => this.#recent.delete(key))
@@ -106,7 +110,7 @@ export class Forwarder {
     if (!(await queue.files.discarded()).has(number)) return { ...submission, duplicate: true }
     // The ledger has refused it, and the operator has discarded it. Now it may be welcome.
     if (this.#recent.get(key) === earlier) this.#recent.delete(key)
-    const again = this.#submitOnce(event, about)
+    const again = this.#submitOnce(event, sender, key)
     void this.#writes.run(() => this.#writeAll())
     return again
   }
