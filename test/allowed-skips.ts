@@ -16,6 +16,7 @@ export const ALLOWED_SKIPS: readonly AllowedSkip[] = [
     ['json', 'the vectors of RFC 8785'],
     ['ledger/event', 'what real senders send'],
     ['light/verify', 'agrees with a verifier that was written from the specifications only'],
+    ['sources/preview', 'the examples of the FHIR specification'],
     ['vectors/acvp', 'ACVP ML-DSA (FIPS 204)'],
     ['vectors/merkle', 'vectors of transparency-dev/merkle'],
     ['vectors/rfc9881', 'RFC 9881 example keys'],

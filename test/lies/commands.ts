@@ -26,7 +26,7 @@ export const WITHOUT_CASE: Readonly<Record<string, readonly string[]>> = {
       'agent hooks install',
     ],
     ...['keys generate', 'keys encrypt', 'keys passphrase', 'privacy vault keygen'],
-    ...['qkd kme renew', 'qkd kme rotate-authority'],
+    ...['qkd kme renew', 'qkd kme rotate-authority', 'source preview'],
   ],
   'founds, runs or repairs a server': [
     ...['ledger init', 'start', 'devnet', 'qkd kme', 'source gateway', 'witness start'],

@@ -1,7 +1,7 @@
 /** Real database servers for tests, if this machine has them. They listen on loopback, and their data is removed. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { chown, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
+import { appendFile, chown, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises'
 import { connect } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -193,8 +193,11 @@ export async function startKafka(
   return { ...server, safe: `127.0.0.1:${safe}` }
 }
 
-/** PostgreSQL from the PATH, or where Debian installs it. */
-export async function startPostgres(): Promise<LocalDatabase | undefined> {
+/**
+ * PostgreSQL from the PATH, or where Debian installs it.
+ * @param settings lines for postgresql.conf
+ */
+export async function startPostgres(settings = ''): Promise<LocalDatabase | undefined> {
   const versions = await readdir(DEBIAN_POSTGRES).catch(() => [])
   const folders = versions.map((version) => join(DEBIAN_POSTGRES, version, 'bin'))
   const bin = (await findProgram('initdb'))?.path.replace(/\/initdb$/, '') ?? folders.at(-1)
@@ -208,6 +211,7 @@ export async function startPostgres(): Promise<LocalDatabase | undefined> {
     'exit',
   )
   if (code !== 0) throw new Error(`initdb ended with ${code}.`)
+  await appendFile(join(dir, 'postgresql.conf'), settings)
   const args = ['-D', dir, '-p', `${port}`, '-k', dir, '-c', 'listen_addresses=127.0.0.1']
   const run = () => spawn(join(bin, 'postgres'), args, options)
   // After SIGKILL its other processes would still hold the data for a moment.

@@ -38,6 +38,7 @@ export const COMMANDS: CommandTable = {
     source: {
       summary: 'check webhooks, CloudTrail and logs; run a webhook gateway',
       members: {
+        preview: async () => (await import('../commands/source-preview.ts')).addPreviewCommand,
         webhooks: async () =>
           (await import('../../sources/webhooks/commands/webhooks.ts')).addWebhooksCommand,
         gateway: async () => (await import('../../sources/webhooks/commands/gateway.ts')).addGatewayCommand,
