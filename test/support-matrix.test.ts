@@ -39,8 +39,8 @@ const directoriesIn = (path: string, ...except: string[]) =>
 const files = (pattern: string) => globSync(pattern, { cwd: ROOT })
 
 const EXPECTED = {
-  'Webhook connectors': Object.keys(CONNECTORS),
-  'Collected logs': Object.keys(KINDS),
+  'Webhook connectors': [...Object.keys(CONNECTORS), 'json'],
+  'Collected logs': [...Object.keys(KINDS), 'json'],
   'Other sources': [
     ...directoriesIn('node/sources', 'webhooks', 'collector', 'common'),
     ...directoriesIn('node/sources/webhooks', 'commands', 'connectors', 'delivery', 'otlp'),

@@ -10,7 +10,7 @@ import { type DigestKey, keyedDigest, withoutDigests } from '../common/digests.t
 import { loggedEvent } from '../common/event.ts'
 import type { MappedRecord } from '../common/mapping.ts'
 import type { LogConfig } from './config.ts'
-import { mapLine } from './kinds/json.ts'
+import { mapLine } from './json-log.ts'
 import type { LogKind } from './kinds/kind.ts'
 import type { Line } from './lines.ts'
 import { REWRITTEN_TYPE } from './rewritten-event.ts'

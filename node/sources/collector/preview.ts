@@ -6,7 +6,7 @@ import type { DigestKey } from '../common/digests.ts'
 import type { MappedRecord } from '../common/mapping.ts'
 import type { LogConfig } from './config.ts'
 import { eventOfLine } from './events.ts'
-import { checkJsonLines } from './kinds/json.ts'
+import { checkJsonLines } from './json-log.ts'
 import { isBlank, linesIn } from './lines.ts'
 
 export async function previewLog(

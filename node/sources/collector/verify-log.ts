@@ -15,7 +15,7 @@ import {
   shortDigest,
 } from '../common/log-events.ts'
 import { KINDS } from './config.ts'
-import { JSON_KIND, KIND_ATTRIBUTE } from './kinds/json.ts'
+import { JSON_KIND, KIND_ATTRIBUTE } from './json-log.ts'
 import { isBlank, type Line, linesIn } from './lines.ts'
 import type { LogFile, OpenLog } from './log-files.ts'
 import { chained, fingerprint } from './read-part.ts'
