@@ -39,6 +39,8 @@ export interface RecordedEvent extends Actors {
   readonly evidence?: readonly Evidence[]
   /** The sender's word for how it ended, in lower case. Users' own groups of events select by it. */
   readonly outcome?: string
+  /** Why it was done, as an audit record says. */
+  readonly purpose?: string
   /** All digits, or the first 12 if the sender gives no more. */
   readonly commit?: string
   /** Of a question to a gate: the user has named the commit. Otherwise it is that of whichever pipeline asks. */
@@ -160,6 +162,7 @@ export function recordedEvent(
   const artifacts = artifactsOf(declared, reading)
   const mergeCommits = usableCommits(reading?.mergeCommits)
   const service = isByPlatform || reading?.isOfRequest ? undefined : serviceOf(subject, event, commit)
+  const purpose = textAt(data, 'purpose')
   const alert = scalarAt(data, 'alert')
   // A platform's connector declares which of its times is that of the act. A gate's decision holds from its recording on.
   const hasTime = !isByPlatform && reading?.evidence.length && !type.startsWith('gate.')
@@ -191,6 +194,7 @@ export function recordedEvent(
     ...(reading?.isOfRequest && { isOfRequest: true }),
     ...(mergeCommits.length > 0 && { mergeCommits }),
     ...(service !== undefined && { service }),
+    ...(purpose !== undefined && { purpose }),
     ...(alert !== undefined && { alert }),
     ...(Object.keys(facts).length > 0 && { facts }),
   }

@@ -3,6 +3,7 @@
  * domain name, the type begins with one of the names below. Its last word or the data gives the outcome.
  */
 import { isObject, type Json } from '../../../src/json.ts'
+import { isSealed } from '../../../src/ledger/sealed.ts'
 import {
   type Declaration,
   type DeclaredEvent,
@@ -102,7 +103,8 @@ function readRecord(type: string, { subject, data }: DeclaredEvent): Evidence[] 
 /** @param words those of the type after the action */
 export function recordEnding(data: Json | undefined, words: readonly string[] = []): Ending {
   const endings = (fields: Json | undefined) => runEndings('read of protected data', words, fields)
-  const outcome = at(data, 'outcome') ?? undefined
+  // A node encrypts the whole original of an event that does not fit its rule, and so its outcome.
+  const outcome = at(data, 'outcome') ?? [data, at(data, 'original')].find(isSealed)
   // Another field, such as `status: "pending"`, may describe the object. It must not keep an access out of a report.
   if (outcome !== undefined) return worstOf(endings({ outcome })) ?? (isObject(outcome) ? UNKNOWN : SUCCESS)
   const said = worstOf(endings(data))

@@ -229,10 +229,10 @@ describe('the questions of a report', () => {
       /3 reads of protected data in this period\. 1 of them failed\. Reported by ci \(3\)\./,
     )
     assert.deepEqual(
-      answer.tables[0]!.rows.map(([who, count]) => [who, count]),
+      answer.tables[0]!.rows.map((row) => row.slice(0, 3)),
       [
-        ['ada', '2'],
-        ['bob', '1'],
+        ['ada', '2', '0'],
+        ['bob', '1', '1'],
       ],
     )
   })

@@ -64,6 +64,18 @@ describe('an audit record', () => {
     assert.match(ledger.report(whoDid('change of protected data')).text, /has 3 changes .* 1 of them failed/)
   })
 
+  it('claims no success if its outcome is encrypted', () => {
+    for (const data of [{ outcome: sealed('a') }, { original: sealed('a') }, sealed('a')] as JsonObject[])
+      assert.equal(read('data.read', data).outcome, 'unknown')
+  })
+
+  it('has its purpose beside the actor in a report', () => {
+    const ledger = new TestLedger()
+    for (const purpose of ['care', 'billing', 'care']) ledger.log('data.read', { actor: 'ada', purpose })
+    const [row] = ledger.report(whoDid('read of protected data')).tables[0]!.rows
+    assert.deepEqual(row!.slice(0, 3), ['ada', '3', 'care (2), billing (1)'])
+  })
+
   it('reads as a sentence with its object, recipient and purpose, under any type', () => {
     const data = {
       actor: 'ada',

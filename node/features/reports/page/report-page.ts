@@ -239,7 +239,7 @@ function integrity(report: Report): Markup {
   const { state, period, evidence } = report
   const { size, root, cosigners, signedMs, policy } = state
   const proven = evidence?.entries.size
-    ? html`<li>${share(evidence)} ${evidence.entries.size === 1 ? 'is' : 'are'} proven in ${evidence.file}. The position, the time and the submitter's signature of each were verified.</li>`
+    ? html`<li>${share(evidence)} ${evidence.entries.size === 1 ? 'is' : 'are'} proven in ${evidence.file}. The position, the time and the submitter's signature of each were verified. <b>That file shows these entries in full, with any personal data that is not encrypted.</b></li>`
     : ''
   return html`<section id="integrity">
 <h2>What was verified</h2>

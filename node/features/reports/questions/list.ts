@@ -16,6 +16,7 @@ const HEADS = {
 } as const
 
 const NAMES_MAX = 2
+const PURPOSES_MAX = 3
 const NAME_CHARS_MAX = 24
 
 export function list({ events: name, by }: Ask<'list'>, asked: Asked): Answer {
@@ -26,9 +27,15 @@ export function list({ events: name, by }: Ask<'list'>, asked: Asked): Answer {
   const nameOf = (event: RecordedEvent) => (by === 'actor' ? actorText(event) : event[by])
   const last = new Map(events.map((event) => [nameOf(event), event]))
   const counts = tally(events, nameOf)
+  const hasPurposes = events.some(({ purpose }) => purpose !== undefined)
+  const byName = hasPurposes ? Map.groupBy(events, nameOf) : undefined
+  const failures = new Map(tally(failed, nameOf))
+  const more = [...(failed.length > 0 ? ['Failed'] : []), ...(hasPurposes ? ['Purposes'] : [])]
   const rows = counts.map(([who, count]) => {
     const newest = last.get(who)!
-    return [who, count.toLocaleString('en'), minuteOf(newest.recordedMs), newest]
+    const bad = failed.length > 0 ? [(failures.get(who) ?? 0).toLocaleString('en')] : []
+    const why = byName ? [purposesOf(byName.get(who)!)] : []
+    return [who, count.toLocaleString('en'), ...bad, ...why, minuteOf(newest.recordedMs), newest]
   })
   const total = asked.counted(events.length, name)
   const ended = failed.length > 0 ? ` ${failed.length.toLocaleString('en')} of them failed.` : ''
@@ -47,9 +54,17 @@ export function list({ events: name, by }: Ask<'list'>, asked: Asked): Answer {
         { name: 'failed', events: failed, isBad: true },
       ]),
     ],
-    tables: [tableOf('', [HEADS[by], 'Count', 'Last recorded (UTC)', 'Last entry'], rows)],
+    tables: [tableOf('', [HEADS[by], 'Count', ...more, 'Last recorded (UTC)', 'Last entry'], rows)],
     cited: [...new Set([...last.values(), ...unnamed, ...failed, ...events])],
   }
+}
+
+function purposesOf(events: readonly RecordedEvent[]): string {
+  const all = tally(events, ({ purpose }) => purpose ?? 'unknown')
+  const shown = all
+    .slice(0, PURPOSES_MAX)
+    .map(([purpose, count]) => `${purpose} (${count.toLocaleString('en')})`)
+  return shown.join(', ') + (all.length > shown.length ? ` and ${all.length - shown.length} more` : '')
 }
 
 /** Empty, or sentences with a space before each. */
