@@ -130,7 +130,7 @@ describe('the Explorer', function () {
     await page.waitForSelector('.found tbody tr:nth-child(2) a')
     const times = await column('when')
     await page.click('.found tbody tr:nth-child(2) a')
-    await page.waitForSelector('.drawer >> text=This is event')
+    await page.waitForSelector('.drawer .event')
     const facts = await page.textContent('.drawer .event')
     await page.reload()
     await page.waitForSelector('.drawer .related .events')

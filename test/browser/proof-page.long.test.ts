@@ -197,7 +197,7 @@ describe('the page of proofs in Chromium', function () {
     const [first, second, third] = await page.locator('#entries .sentence').allInnerTexts()
     assert.equal(first!.trim(), 'execution: bell on lab, success, 00: 5')
     assert.equal(second!.trim(), 'execution: bell on lab, success, 11: 7')
-    assert.match(third!, /other, <b>/)
+    assert.match(third!, /Other, <b>/)
   })
 
   it('names the step at which tampered data fails', async () => {

@@ -1,19 +1,23 @@
-/** The events that a proof set claims, as rows that people can read and search. Nothing here is verified. */
+/** The events that a proof set claims, as rows that people can read and search. No entry is verified here. */
 
 import { fromUtf8, toHex } from '../../../src/bytes.ts'
-import { parseJson } from '../../../src/json.ts'
+import { ProofError } from '../../../src/errors.ts'
+import { type JsonObject, parseJson } from '../../../src/json.ts'
 import { indentJson } from '../../../src/json-text.ts'
 import { readClaims } from '../../../src/ledger/event.ts'
 import { PAYLOAD_TYPES, WITH_EVENTS } from '../../../src/ledger/payload-types.ts'
+import { checkDisclosure, sealedFields } from '../../../src/ledger/sealed.ts'
 import { answersIn, type Question } from '../../../src/light/complete-question.ts'
+import { type Disclosures, disclosuresByEvent } from '../../../src/light/disclosures.ts'
 import type { ClaimedEntry } from '../../../src/light/proof-set.ts'
 import { ENTRY_BYTES_MAX } from '../../../src/limits.ts'
 import { leafHash } from '../../../src/merkle/hash.ts'
+import type { AuditEvent } from '../../client/reader-types.ts'
 import { recordsAmong } from '../../features/quantum/read-record.ts'
 import { about } from '../../features/quantum/time-line.ts'
 import { type Activity, activitiesIn } from '../../history/activity.ts'
 import { actorText } from '../../history/actors.ts'
-import { changeText, recordIn, type ShownRecord } from '../../history/audit-record.ts'
+import { changeText, recordIn, type ShownRecord, withDisclosed } from '../../history/audit-record.ts'
 import { DECLARATIONS } from '../../sources/declarations.ts'
 
 export interface EventRow {
@@ -26,6 +30,7 @@ export interface EventRow {
   readonly type: string
   readonly subject?: string
   readonly source?: string
+  readonly eventId?: string | undefined
   readonly time?: string | undefined
   readonly actor?: string
   readonly record?: ShownRecord
@@ -39,11 +44,25 @@ export interface EventRow {
 /** What is only worked out for the rows that are shown. */
 export interface EntryFacts {
   readonly id: string
+  /** The disclosed values that the fields of a record do not show, by their path. */
+  readonly disclosed: readonly (readonly [string, string])[]
   /** The payload, indented. Numbers keep all their digits. */
   readonly signed?: string
 }
 
+/** How many encrypted values the events have, and how many of them a disclosure shows. */
+export interface Encrypted {
+  readonly values: number
+  readonly disclosed: number
+  /** Of a person's pseudonyms, as the disclosure claims. */
+  readonly salts: readonly string[]
+}
+
+type Open = (event: AuditEvent) => AuditEvent
+
 export class EventRows {
+  readonly encrypted: Encrypted | undefined
+  readonly #valuesOf: ReturnType<typeof disclosuresByEvent>
   readonly #entries: ReadonlyMap<number, ClaimedEntry>
   readonly #rows: readonly EventRow[]
   readonly #ids = new Map<number, string>()
@@ -52,12 +71,34 @@ export class EventRows {
   #last: { readonly search: string; readonly found: readonly EventRow[] }
 
   /**
-   * Throws FormatError.
+   * Throws FormatError, or ProofError if a disclosed value is not that of one of these events.
    * @param questions of a proof of completeness: only their answers are listed
    */
-  constructor(entries: readonly ClaimedEntry[], questions?: readonly Question[]) {
+  constructor(
+    entries: readonly ClaimedEntry[],
+    questions?: readonly Question[],
+    { salts, values }: Disclosures = { salts: [], values: [] },
+  ) {
+    this.#valuesOf = disclosuresByEvent(values)
+    const unused = new Set(values)
+    const counts = { values: 0, disclosed: 0 }
+    const open: Open = (event) => {
+      const own = this.#valuesOf(event as JsonObject)
+      for (const each of own) {
+        checkDisclosure(event as JsonObject, each)
+        unused.delete(each)
+      }
+      counts.values += sealedFields(event as JsonObject).length
+      counts.disclosed += new Set(own.map(({ pointer }) => pointer)).size
+      return withDisclosed(event, own)
+    }
     this.#entries = new Map(entries.map((entry) => [entry.index, entry]))
-    this.#rows = entries.flatMap((entry) => (questions ? answerRows(entry, questions) : rowsOf(entry)))
+    this.#rows = entries.flatMap((entry) =>
+      questions ? answerRows(entry, questions, open) : rowsOf(entry, open),
+    )
+    if (unused.size > 0)
+      throw new ProofError('bad-commitment', 'It discloses events that are not in this proof.')
+    this.encrypted = counts.values > 0 ? { ...counts, salts } : undefined
     this.#last = { search: '', found: this.#rows }
   }
 
@@ -71,9 +112,18 @@ export class EventRows {
     return found
   }
 
-  factsOf({ index }: EventRow, withPayload: boolean): EntryFacts {
+  factsOf({ index, source = '', eventId = '', record }: EventRow, withPayload: boolean): EntryFacts {
     const { envelope } = this.#entries.get(index)!
-    return { id: this.#idOf(index), ...(withPayload && { signed: indentJson(fromUtf8(envelope.payload)) }) }
+    const disclosed = this.#valuesOf({ source, id: eventId })
+      .filter(
+        ({ pointer }) => !record || !/^\/(?:before|after|object|purpose|recipient)(?:\/|$)/.test(pointer),
+      )
+      .map(({ pointer, value }) => [`data${pointer.replaceAll('/', '.')}`, value] as const)
+    return {
+      id: this.#idOf(index),
+      disclosed,
+      ...(withPayload && { signed: indentJson(fromUtf8(envelope.payload)) }),
+    }
   }
 
   #withWords(search: string): EventRow[] {
@@ -95,16 +145,16 @@ export class EventRows {
 }
 
 /** Leaves out the epoch leaf, and the events that only share a batch with an answer. */
-function answerRows(entry: ClaimedEntry, questions: readonly Question[]): EventRow[] {
+function answerRows(entry: ClaimedEntry, questions: readonly Question[], open: Open): EventRow[] {
   const { payloadType, payload } = entry.envelope
   if (payloadType === PAYLOAD_TYPES.epoch) return []
-  if (payloadType !== PAYLOAD_TYPES.batch) return rowsOf(entry)
+  if (payloadType !== PAYLOAD_TYPES.batch) return rowsOf(entry, open)
   const claims = readClaims(payloadType, payload)
   const answers = new Set(answersIn({ payloadType, claims, submitter: entry.submitter?.name }, questions))
-  return rowsOf(entry).filter(({ position }) => answers.has(claims[position]!))
+  return rowsOf(entry, open).filter(({ position }) => answers.has(claims[position]!))
 }
 
-function rowsOf({ index, envelope, recordedMs, submitter }: ClaimedEntry): EventRow[] {
+function rowsOf({ index, envelope, recordedMs, submitter }: ClaimedEntry, open: Open): EventRow[] {
   const { payloadType } = envelope
   if (!WITH_EVENTS.includes(payloadType) && payloadType !== PAYLOAD_TYPES.change) {
     // `factsOf` shows the payload before it is verified, and needs valid JSON.
@@ -115,11 +165,12 @@ function rowsOf({ index, envelope, recordedMs, submitter }: ClaimedEntry): Event
         : 'A record of the ledger itself'
     return [{ index, position: 0, recordedMs, sentence, type: payloadType }]
   }
-  return activitiesIn(envelope, submitter?.name ?? '', DECLARATIONS).map((activity, position) => {
+  return activitiesIn(envelope, submitter?.name ?? '', DECLARATIONS, open).map((activity, position) => {
     const { event, isRecord, outcome, phase, reporter } = activity
     const { type, subject, source, time } = event
     return {
       ...{ index, position, recordedMs, type, subject, source, outcome, phase },
+      eventId: event.id,
       actor: actorText(activity),
       ...(isRecord && { record: recordIn(event) }),
       sentence: sentenceOf(activity),

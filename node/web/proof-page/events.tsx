@@ -82,6 +82,7 @@ function Event({ row, isOpen }: { readonly row: ListedEvent; readonly isOpen: bo
     ['Recipient', record?.recipient],
     ['Stated outcome', record?.outcome === outcome ? undefined : record?.outcome],
     ['Changes', record?.changes.length ? <Changes key="changes" of={record.changes} /> : undefined],
+    ['Decrypted', row.disclosed.map((each) => each.join(': ')).join(', ')],
     ['Type', row.type],
     ['Source', row.source],
     [

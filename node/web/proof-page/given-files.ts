@@ -1,7 +1,9 @@
-/** What the reader has chosen or dropped: a proof in any form of `qat prove`, a policy, or both. */
+/** What the reader has chosen or dropped: a proof in any form of `qat prove`, a policy, or a disclosure. */
 
 import { FormatError } from '../../../src/errors.ts'
+import { parseJson } from '../../../src/json.ts'
 import { BUNDLE_FILES } from '../../../src/light/bundle.ts'
+import { DISCLOSURES_BYTES_MAX, type Disclosures, disclosuresIn } from '../../../src/light/disclosures.ts'
 import {
   HANDED_BYTES_MAX,
   PROOF_FILES,
@@ -15,6 +17,7 @@ import { cleanPolicy, cleanPolicyBytes } from '../../platform/policy-file.ts'
 export interface Given {
   readonly proof?: ProofFiles
   readonly policy?: Uint8Array
+  readonly disclosure?: Disclosures
 }
 
 /** Throws FormatError. */
@@ -24,12 +27,13 @@ export async function readGiven(files: readonly File[]): Promise<Given> {
   const given: { -readonly [name in keyof Given]: Given[name] } = {}
   for (const file of files) {
     const bytes = await read(file, HANDED_BYTES_MAX)
-    const kind = isPolicy(bytes) ? 'policy' : 'proof'
+    const kind = isPolicy(bytes) ? 'policy' : isDisclosure(bytes) ? 'disclosure' : 'proof'
     if (given[kind]) throw new FormatError('bad-proof', `Choose one ${kind} at a time.`)
     if (kind === 'policy') given.policy = cleanPolicyBytes(bytes)
+    else if (kind === 'disclosure') given.disclosure = await readDisclosureFile(file)
     else given.proof = unpackProof(bytes, inflate)
   }
-  if (!given.proof && !given.policy) throw new FormatError('bad-proof', 'No file was chosen.')
+  if (files.length === 0) throw new FormatError('bad-proof', 'No file was chosen.')
   return given
 }
 
@@ -48,6 +52,15 @@ async function read(file: File, bytesMax: number): Promise<Uint8Array> {
     throw new FormatError('too-large', `${file.name} has more than ${bytesMax} bytes.`)
   return new Uint8Array(await file.arrayBuffer())
 }
+
+/** Throws FormatError. */
+export async function readDisclosureFile(file: File): Promise<Disclosures> {
+  const text = new TextDecoder().decode(await read(file, DISCLOSURES_BYTES_MAX))
+  return disclosuresIn(parseJson(text, DISCLOSURES_BYTES_MAX))
+}
+
+const isDisclosure = (bytes: Uint8Array) =>
+  /^\s*\{\s*"(?:salts|source)"/.test(new TextDecoder().decode(bytes.subarray(0, 64)))
 
 function isPolicy(bytes: Uint8Array): boolean {
   try {

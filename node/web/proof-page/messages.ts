@@ -3,7 +3,7 @@ import type { Inquiry } from '../../../src/light/complete-file.ts'
 import type { Phase } from '../../../src/light/verify.ts'
 import type { AsOf } from '../../../src/light/view-age.ts'
 import type { ProofWarning } from '../../../src/light/warnings.ts'
-import type { EntryFacts, EventRow } from './event-rows.ts'
+import type { Encrypted, EntryFacts, EventRow } from './event-rows.ts'
 
 /**
  * Where a trust policy came from. `enclosed` is the one in the proof, which vouches for nothing; `confirmed` is the same
@@ -14,9 +14,10 @@ export type PolicySource = 'enclosed' | 'confirmed' | 'reader' | 'browser'
 export type Request =
   /** The JSON text of the data in the page. */
   | { readonly kind: 'embedded'; readonly text: string }
-  /** A proof, a trust policy, or both. */
+  /** A proof, a trust policy, a disclosure, or several of them. */
   | { readonly kind: 'files'; readonly files: readonly File[] }
   | { readonly kind: 'policy'; readonly policy: Uint8Array }
+  | { readonly kind: 'disclosure'; readonly file: File }
   /** `proof` is the number of the proof that the reader was looking at. */
   | { readonly kind: 'confirm'; readonly proof: number }
   /** What the dashboard has stored about the ledger of that proof. */
@@ -100,6 +101,7 @@ export interface View {
   readonly proof?: ProofSummary
   readonly check?: Check
   readonly listing?: Listing
+  readonly encrypted?: Encrypted
 }
 
 export const PAGE_ROWS = 20

@@ -6,6 +6,7 @@ import { Icon } from '../dashboard/components/icon.tsx'
 import { Notice, Pill, Problem, type Tone } from '../dashboard/components/status.tsx'
 import { count, utcTime, visible } from '../dashboard/parts/format.ts'
 import { Checks } from './checks.tsx'
+import { DisclosureCard } from './disclosure.tsx'
 import { Events } from './events.tsx'
 import { FileButton } from './file-button.tsx'
 import { type Check, isVerified, PAGE_ROWS, type ProofSummary, type Request, type View } from './messages.ts'
@@ -18,7 +19,7 @@ interface Props {
 }
 
 export function ProofPage({ view, send }: Props) {
-  const { isReading, problem, proof, check, listing } = view
+  const { isReading, problem, proof, check, listing, encrypted } = view
   const [state, tone, label] = badgeOf(check)
   const onFiles = (files: File[]) => send({ kind: 'files', files })
   const print = usePrinting({ view, send })
@@ -64,6 +65,14 @@ export function ProofPage({ view, send }: Props) {
             <Checks check={check} proof={proof} />
             {proof && <TrustStep key={proof.number} proof={proof} check={check} send={send} />}
           </div>
+        )}
+        {proof && encrypted && (
+          <DisclosureCard
+            key={`disclosure ${proof.number}`}
+            encrypted={encrypted}
+            inquiry={isVerified(check) && check.answer?.events ? proof.inquiry : undefined}
+            send={send}
+          />
         )}
         {proof && listing && proof.events > 0 && (
           <Events key={proof.number} listing={listing} isVerified={isVerified(check)} send={send} />

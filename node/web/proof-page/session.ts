@@ -6,6 +6,7 @@ import { errorCode, errorMessage } from '../../../src/errors.ts'
 import { parseJson } from '../../../src/json.ts'
 import { policyAt, type Trusted } from '../../../src/light/client.ts'
 import { type ProvenComplete, verifyComplete } from '../../../src/light/complete.ts'
+import type { Disclosures } from '../../../src/light/disclosures.ts'
 import { HANDED_BYTES_MAX, type ProofFiles, unpackPageData } from '../../../src/light/handed-proof.ts'
 import { describeRecorded } from '../../../src/light/recorded-text.ts'
 import { type Proven, proofAsOf, verifyBundle } from '../../../src/light/verify.ts'
@@ -13,8 +14,8 @@ import { warningsOf } from '../../../src/light/warnings.ts'
 import { fileHashOf } from '../../../src/notes/fingerprint.ts'
 import { printPolicy } from '../../../src/notes/policy.ts'
 import { cleanPolicyBytes } from '../../platform/policy-file.ts'
-import type { EventRows } from './event-rows.ts'
-import { readGiven } from './given-files.ts'
+import { EventRows } from './event-rows.ts'
+import { readDisclosureFile, readGiven } from './given-files.ts'
 import {
   type Answer,
   type Check,
@@ -85,6 +86,8 @@ export class ProofSession {
         // The last verdict is not about this policy, even if the policy cannot be read.
         this.#run = undefined
         return this.#verify(cleanPolicyBytes(request.policy), 'reader')
+      case 'disclosure':
+        return this.#disclose(await readDisclosureFile(request.file))
       case 'confirm':
         if (proof?.summary.number !== request.proof || !proof.handed.policy) return
         // The same bytes give the same result, so a check with the enclosed policy need not start again.
@@ -104,7 +107,7 @@ export class ProofSession {
 
   async #take(files: readonly File[]): Promise<void> {
     this.#ports.show({ isReading: true })
-    const { proof, policy } = await readGiven(files).catch((error: unknown) => {
+    const { proof, policy, disclosure } = await readGiven(files).catch((error: unknown) => {
       // An earlier verdict must not stand beside a file that it is not about.
       this.#proof = this.#run = undefined
       throw error
@@ -112,6 +115,17 @@ export class ProofSession {
     if (proof) await this.#open(() => proof)
     if (policy && !proof && !this.#proof) this.#problem = 'This file is a trust policy. First choose a proof.'
     else if (policy) this.#verify(policy, 'reader')
+    if (disclosure) this.#disclose(disclosure)
+  }
+
+  #disclose(disclosure: Disclosures): void {
+    const proof = this.#proof
+    if (proof)
+      this.#proof = {
+        ...proof,
+        rows: new EventRows(proof.entries, proof.summary.inquiry?.questions, disclosure),
+      }
+    else this.#problem = 'This file is a disclosure. First choose its proof.'
   }
 
   async #open(read: () => ProofFiles): Promise<void> {
@@ -201,6 +215,7 @@ export class ProofSession {
       ...(problem !== undefined && { problem }),
       ...(check && { check }),
       ...(proof && { proof: proof.summary, listing: this.#listing(proof.rows) }),
+      ...(proof?.rows.encrypted && { encrypted: proof.rows.encrypted }),
     })
   }
 

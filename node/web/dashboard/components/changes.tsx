@@ -4,7 +4,7 @@ import { visible } from '../parts/format.ts'
 
 export function Changes({ of: changes }: { readonly of: readonly Change[] }) {
   return (
-    <ul class="changes">
+    <ul class="changed-fields">
       {changes.map(({ field, before, after }) => (
         <li key={field}>
           {field && <b>{visible(field)}: </b>}

@@ -30,6 +30,7 @@ export function Entry({ id }: { readonly id: string }) {
         <SaveProof id={id} />
       </PageHeader>
       <Card class="entry-page">
+        <h2 class="unseen">Details</h2>
         <Details {...opened} />
       </Card>
     </>

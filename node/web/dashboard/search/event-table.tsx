@@ -65,11 +65,14 @@ export function EventTable({ name, events, time = 'happened', current, pageSize 
     {
       title: 'Subject',
       class: 'subject',
-      cell: ({ object, detail, findings }) => (
+      cell: ({ object, detail, findings, isRecord }) => (
         <>
           {withoutHost(brief(object))}{' '}
           {detail && (
-            <span class="muted" data-state={findings?.critical ? 'bad' : undefined}>
+            <span
+              class={isRecord ? 'muted purpose' : 'muted'}
+              data-state={findings?.critical ? 'bad' : undefined}
+            >
               {visible(detail)}
             </span>
           )}
