@@ -63,3 +63,10 @@ export function keptIn(spool: string, entries = 1): string {
 export function shellWord(word: string): string {
   return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`
 }
+
+/** An address as it may be shown. A password may hold any character, also where it should not. */
+export function withoutCredentials(url: string): string {
+  if (/^file:/i.test(url)) return url
+  // Also if it is misspelled: with a space before it, or one slash.
+  return url.replace(/^(\s*(?:[a-z+]+:)?\/{0,2}).*@/is, '$1').replace(/\?.*$/s, '')
+}

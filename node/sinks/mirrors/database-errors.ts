@@ -1,82 +1,15 @@
-/** Why a database cannot be used, and what to do about it, by the codes of the drivers and of the system. */
-import { errorMessage } from '../../../src/errors.ts'
+/** Why the database of a mirror cannot be used, and what to do about it. */
+import { explainFault, type Fault } from '../../platform/database-faults.ts'
 import { MirrorError } from './mirror-target.ts'
-
-interface Fault {
-  readonly codes: readonly (string | number)[]
-  /** Must also be in the message, where one code has several causes. */
-  readonly says?: RegExp
-  readonly advice: string
-  /** It may pass by itself. */
-  readonly passes?: true
-}
 
 export const CREATE_UTF8 =
   'Create a database in UTF-8 (createdb --encoding UTF8 --locale C --template template0 NAME)'
 
-/** SQLSTATEs are texts, and MongoDB's codes are numbers. */
 const FAULTS: readonly Fault[] = [
-  {
-    // 08P01 is PgBouncer's code for all of its own errors.
-    codes: ['28000', '08P01'],
-    says: /no encryption|SSL off|SSL required/,
-    advice:
-      'It refuses this connection without TLS. Add ?sslmode=verify-full to the address. If that does not help, allow this host and user in its pg_hba.conf.',
-  },
-  {
-    codes: ['28000'],
-    says: /pg_hba\.conf/,
-    advice: 'It does not admit this host and user to the database. Allow them in its pg_hba.conf.',
-  },
-  {
-    codes: ['28000'],
-    says: /certificate/,
-    advice: 'It requires a client certificate. Name its files in the address: ?sslcert=FILE&sslkey=FILE.',
-  },
-  {
-    codes: ['Error'],
-    says: /does not support SSL/,
-    advice: 'The address asks for TLS, which the server does not offer. Enable it there: ssl = on.',
-    passes: true,
-  },
-  { codes: ['28P01', '28000', 18, 'SASL'], advice: 'The user or the password is wrong.' },
-  {
-    codes: ['08P01'],
-    says: /authentication failed/,
-    advice: 'The user or the password is wrong.',
-    passes: true,
-  },
   {
     codes: ['22P05'],
     advice: `Its encoding lacks a character of an event. ${CREATE_UTF8}, copy the mirror into it with pg_dump, and use that one.`,
   },
-  {
-    codes: ['57014', '25P03'],
-    advice: 'A statement took too long. Look for sessions that lock its tables: pg_stat_activity.',
-    passes: true,
-  },
-  {
-    codes: ['ERR_INVALID_URL', 'MongoParseError', 'MongoInvalidArgumentError', 73],
-    advice:
-      'The address is not valid. Special characters of a password are percent-encoded in it: %40 for @, %2F for /, %23 for #.',
-  },
-  {
-    codes: [
-      'UNABLE_TO_VERIFY_LEAF_SIGNATURE',
-      'SELF_SIGNED_CERT_IN_CHAIN',
-      'DEPTH_ZERO_SELF_SIGNED_CERT',
-      'UNABLE_TO_GET_ISSUER_CERT_LOCALLY',
-    ],
-    advice:
-      'Its certificate was issued by an unknown CA. Name the CA certificate file in the address: ' +
-      '?sslmode=verify-full&sslrootcert=FILE for PostgreSQL, ?tls=true&tlsCAFile=FILE for MongoDB.',
-  },
-  {
-    codes: ['ENOENT'],
-    advice: 'The address names a file that does not exist. If it is a socket, start the database.',
-    passes: true,
-  },
-  { codes: ['3D000'], advice: 'There is no such database. Create it: createdb NAME.' },
   {
     codes: ['42501', 13],
     advice:
@@ -90,18 +23,6 @@ const FAULTS: readonly Fault[] = [
       'Its tables differ from those that qat created: "qat export mirror verify" names what differs. If ' +
       'they belong to another program, give the mirror a database of its own.',
   },
-  {
-    codes: ['ENOTFOUND', 'EAI_AGAIN'],
-    advice: 'Its host name is not known. Check the address.',
-    passes: true,
-  },
-  {
-    codes: ['ECONNREFUSED'],
-    advice: 'No database responds there. Start it, or check the port.',
-    passes: true,
-  },
-  { codes: ['53100', 14_031, 'ENOSPC'], advice: 'Its disk is full. Free some space.', passes: true },
-  { codes: ['53300'], advice: 'It has too many connections.', passes: true },
 ]
 
 /** Runs `work`. Throws MirrorError, without the password. */
@@ -110,29 +31,7 @@ export async function explained<T>(name: string, work: () => Promise<T>): Promis
     return await work()
   } catch (error) {
     if (error instanceof MirrorError) throw error
-    const codes = codesOf(error)
-    // Drivers repeat an address that they cannot read.
-    const said = errorMessage(error).replace(/(?<=:\/\/).*@/gs, '')
-    const fault = FAULTS.find(
-      (each) => each.codes.some((code) => codes.includes(code)) && (each.says?.test(said) ?? true),
-    )
-    const message = `The database ${name} cannot be used. ${[fault?.advice, said && `The error was: ${said}`].filter(Boolean).join(' ')}`
-    const code = fault && !fault.passes ? 'database-access' : 'database'
+    const { code, message } = explainFault(name, error, FAULTS)
     throw new MirrorError(code, message, {}, { cause: error })
   }
-}
-
-/** Those of the error and of its causes. MongoDB's driver has the system's codes in messages only. */
-function codesOf(error: unknown): unknown[] {
-  if (!(error instanceof Error)) return []
-  const parts = error instanceof AggregateError ? error.errors : []
-  const named = error.message.match(/\bE[A-Z_]{4,}\b/g) ?? []
-  const [method] = /^SASL/.exec(error.message) ?? []
-  return [
-    'code' in error && error.code,
-    error.name,
-    method,
-    ...named,
-    ...[error.cause, ...parts].flatMap(codesOf),
-  ]
 }

@@ -129,10 +129,3 @@ export function isOutdated(name: string, version: number | undefined): boolean {
 export function busy(name: string): MirrorError {
   return new MirrorError('busy', `Another process writes to the mirror in ${name}. One is enough.`)
 }
-
-/** An address as it may be shown. A password may hold any character, also where it should not. */
-export function withoutCredentials(url: string): string {
-  if (/^file:/i.test(url)) return url
-  // Also if it is misspelled: with a space before it, or one slash.
-  return url.replace(/^(\s*(?:[a-z+]+:)?\/{0,2}).*@/is, '$1').replace(/\?.*$/s, '')
-}

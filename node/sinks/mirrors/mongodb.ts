@@ -24,8 +24,8 @@ import {
   isOutdated,
   MIRROR_VERSION,
   type MirrorTarget,
-  withoutCredentials,
 } from './mirror-target.ts'
+import { withoutCredentials } from '../../platform/text.ts'
 
 const { EJSON } = BSON
 

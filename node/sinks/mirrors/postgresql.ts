@@ -1,11 +1,9 @@
-/**
- * A mirror in PostgreSQL. Documents and cursor change in one transaction. No state outlives a transaction, so a pooler such as
- * PgBouncer may give the connection to other clients in between.
- */
+/** A mirror in PostgreSQL. Documents and cursor change in one transaction. */
 import pg from 'pg'
 import { FormatError } from '../../../src/errors.ts'
 import { parseExactJson, SpelledNumber } from '../../../src/exact-json.ts'
 import { isObject, type Json, type JsonObject } from '../../../src/json.ts'
+import { connectPostgres, inTransaction, queryOnUserPath } from '../../platform/postgres.ts'
 import { COLUMNS, columnOf } from './columns.ts'
 import { CREATE_UTF8, explained } from './database-errors.ts'
 import { COLLECTIONS, type Collection, type Document, type Documents } from './documents.ts'
@@ -18,19 +16,9 @@ import {
   MIRROR_VERSION,
   MirrorError,
   type MirrorTarget,
-  withoutCredentials,
 } from './mirror-target.ts'
+import { withoutCredentials } from '../../platform/text.ts'
 
-const CONNECT_MS = 10_000
-/** A database that is cut off does not end its connections. */
-const ANSWER_MS = 60_000
-/**
- * Somebody could add functions that hide from this program what others see. So only PostgreSQL's own are used, and a query
- * fails if a policy hides rows. The server's own timeouts release the locks of a writer that was cut off.
- */
-const BEGIN = `BEGIN; SET LOCAL search_path TO pg_catalog; SET LOCAL row_security TO off; SET LOCAL TIME ZONE 'UTC';
-  SET LOCAL DateStyle TO ISO; SET LOCAL statement_timeout TO ${ANSWER_MS - 5_000};
-  SET LOCAL idle_in_transaction_session_timeout TO ${ANSWER_MS}`
 /** SQL_ASCII stores the bytes as they come. */
 const FULL_ENCODINGS: readonly string[] = ['UTF8', 'SQL_ASCII']
 const STRAYS_MAX = 100
@@ -66,20 +54,9 @@ export class PostgresTarget implements MirrorTarget {
   static async open(url: string): Promise<PostgresTarget> {
     const name = withoutCredentials(url)
     return explained(name, async () => {
-      const client = new pg.Client({
-        connectionString: url,
-        application_name: 'qat mirror',
-        connectionTimeoutMillis: CONNECT_MS,
-        query_timeout: ANSWER_MS,
-      })
-      // A lost connection also fails the query that runs, or the next one.
-      client.on('error', () => {})
-      await client.connect()
+      const client = await connectPostgres(url, 'qat mirror')
       try {
-        // A pooled connection may still have the search path of another client.
-        await client.query('BEGIN; SET LOCAL search_path TO DEFAULT')
-        const { rows } = await client.query('SELECT pg_catalog.current_schema() AS schema')
-        await client.query('COMMIT')
+        const { rows } = await queryOnUserPath(client, 'SELECT pg_catalog.current_schema() AS schema')
         return new PostgresTarget(name, client, rows[0].schema ?? 'public')
       } catch (error) {
         await client.end()
@@ -186,17 +163,7 @@ export class PostgresTarget implements MirrorTarget {
 
   /** Throws MirrorError. Calls must not overlap, since they share one connection. */
   #transaction<T>(work: () => Promise<T>): Promise<T> {
-    return explained(this.name, async () => {
-      try {
-        await this.#client.query(BEGIN)
-        const result = await work()
-        await this.#client.query('COMMIT')
-        return result
-      } catch (error) {
-        await this.#client.query('ROLLBACK').catch(() => {})
-        throw error
-      }
-    })
+    return explained(this.name, () => inTransaction(this.#client, work))
   }
 
   /** Refuses a new mirror that the first event with a euro sign would stop. */
