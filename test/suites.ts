@@ -144,7 +144,7 @@ export const SUITES: readonly Suite[] = [
   {
     name: 'sources',
     tests: long('sources'),
-    programs: ['azurite', 'kafka', 'moto', 'nats', 'seaweedfs'],
+    programs: ['azurite', 'kafka', 'moto', 'nats', 'postgresql', 'seaweedfs'],
     seconds: 210,
   },
   { name: 'spool', tests: long('spool'), seconds: 180 },

@@ -3,7 +3,7 @@ import type { JsonObject } from '../../src/json.ts'
 import { gatewayName } from './own-event.ts'
 
 /** The names under which nodes record what they have read in the logs of other systems. */
-export const COLLECTORS = { cloudtrail: 'cloudtrail', logs: 'collector' } as const
+export const COLLECTORS = { cloudtrail: 'cloudtrail', logs: 'collector', outbox: 'postgres/outbox' } as const
 
 export interface Reporter {
   /** The submitter, or the client for whom a node has signed. */

@@ -17,6 +17,8 @@ import { CollectorConfig, readLogs } from '../sources/collector/config.ts'
 import { previewLog } from '../sources/collector/preview.ts'
 import { hasKeyedId } from '../sources/common/digests.ts'
 import type { Mapping } from '../sources/common/mapping.ts'
+import { PostgresConfig, readOutboxes } from '../sources/postgres/config.ts'
+import { previewRows } from '../sources/postgres/preview.ts'
 import { openConnector, type SenderConfig, WebhooksConfig } from '../sources/webhooks/config.ts'
 import { nameOf } from '../sources/webhooks/inbox.ts'
 import { previewDelivery } from '../sources/webhooks/preview.ts'
@@ -55,12 +57,17 @@ interface Source {
 
 /** The other sections do not matter here, so a file with only these will do. */
 const Settings = Type.Partial(
-  Type.Object({ webhooks: WebhooksConfig, collector: CollectorConfig, vault: VaultConfig }),
+  Type.Object({
+    webhooks: WebhooksConfig,
+    collector: CollectorConfig,
+    postgres: PostgresConfig,
+    vault: VaultConfig,
+  }),
 )
 const PSEUDONYM = 'person:(pseudonym)'
 const ANYBODY = { name: 'preview', sources: ['*'], types: ['*'] }
 
-/** @param wanted the name of a webhook or stream, or the `from` of a log */
+/** @param wanted the name of a webhook, stream or outbox table, or the `from` of a log */
 export async function previewSample(
   dir: string,
   wanted: string | undefined,
@@ -97,7 +104,12 @@ async function sourcesIn(
   dir: string,
 ): Promise<{ readonly sources: Source[]; readonly rules: readonly SealRule[] }> {
   const file = await readConfigFile(dir)
-  const { webhooks = {}, collector = { logs: [] }, vault } = checkConfig(dir, () => file.check(Settings))
+  const {
+    webhooks = {},
+    collector = { logs: [] },
+    postgres = { outboxes: [] },
+    vault,
+  } = checkConfig(dir, () => file.check(Settings))
   const sender = (kind: string, config: SenderConfig & { readonly name: string }): Source => {
     const name = `${kind}/${config.name}`
     const refuse = (why: string) =>
@@ -117,12 +129,20 @@ async function sourcesIn(
       read: (...all) => previewLog(log, ...all),
     }),
   )
+  const tables = readOutboxes(dir, postgres).map(
+    (outbox): Source => ({
+      names: [outbox.table, outbox.source],
+      mapping: outbox.mapping,
+      read: ({ body }) => previewRows(outbox, body),
+    }),
+  )
   const { hooks = [], streams = [] } = webhooks
   return {
     sources: [
       ...hooks.map((hook) => sender('webhook', hook)),
       ...streams.map((each) => sender('stream', each)),
       ...logs,
+      ...tables,
     ],
     rules: await loadSealRules(dir, vault?.rules),
   }

@@ -26,6 +26,8 @@ export interface SealedEvent {
   readonly isSealed: boolean
   /** Why the rule does not fit, without any value. `event` is then the substitute. */
   readonly fault?: QatError
+  /** The substitute has only the beginning of the event. */
+  readonly isCut?: true
 }
 
 /** An event that lacks only its key. */
@@ -133,5 +135,10 @@ function substituteFor(event: JsonObject, rule: SealRule, fault: QatError, key: 
     datacontenttype: 'application/json',
     data: { unfit: fault.message + (original === whole ? '' : ' Only its beginning is kept.'), original },
   }
-  return { event: sealEvent(substitute, ['/original'], key), isSealed: true, fault }
+  return {
+    event: sealEvent(substitute, ['/original'], key),
+    isSealed: true,
+    fault,
+    ...(original !== whole && { isCut: true }),
+  }
 }

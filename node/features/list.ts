@@ -5,6 +5,7 @@ import { mirrors } from '../sinks/mirrors/feature.ts'
 import { tiles } from '../sinks/tiles/feature.ts'
 import { cloudtrail } from '../sources/cloudtrail/feature.ts'
 import { collector } from '../sources/collector/feature.ts'
+import { postgres } from '../sources/postgres/feature.ts'
 import { webhooks } from '../sources/webhooks/feature.ts'
 import { alerts } from './alerts/feature.ts'
 import { completeness } from './completeness/feature.ts'
@@ -35,6 +36,7 @@ export const FEATURES: readonly Feature[] = [
   webhooks,
   cloudtrail,
   collector,
+  postgres,
   quantum,
   mirrors,
   vault,

@@ -6,6 +6,7 @@ import { isObject, type JsonObject } from '../../src/json.ts'
 import { withoutCiphertexts } from '../../src/ledger/sealed-repeats.ts'
 import { eventsIn } from '../api/own-event.ts'
 import { reporterOf } from '../api/reporter.ts'
+import { reached, type Stage } from '../api/stages.ts'
 import { type Answer, type Decision, type WritePolicy, writeAll } from '../api/write-loop.ts'
 import { boundedLog } from '../platform/bounded-log.ts'
 import { systemClock } from '../platform/clock.ts'
@@ -18,6 +19,12 @@ import type { Principal } from './service.ts'
 export interface ToRecord {
   readonly event: JsonObject
   readonly raw?: { readonly text: string; readonly dataSubject: string }
+  /** The approximate size of the event, if it can be large. */
+  readonly bytes?: number
+  /** A node's event with the same id and time is this one, even if other rules or another pseudonym make it differ. */
+  readonly isIdUnique?: boolean
+  /** Called with the code of the error if the ledger refuses the event, or gets only its beginning. */
+  readonly onLoss?: (code: string) => void
 }
 
 export interface RecorderPorts extends Pick<Kernel, 'clock' | 'logger' | 'sealRaw' | 'sealEvents'> {
@@ -27,11 +34,14 @@ export interface RecorderPorts extends Pick<Kernel, 'clock' | 'logger' | 'sealRa
 
 interface Recorded {
   readonly data: JsonObject
+  readonly time: unknown
+  readonly status: Stage
   /** No node has made it from a record of the other system. */
   readonly isForeign: boolean
 }
 
-const TIMEOUT_MS = 10_000
+/** Afterwards, events are encrypted and submitted again, which slows a busy ledger further. */
+const TIMEOUT_MS = 60_000
 /** Bytes of events that are submitted together: those of some sixteen entries, which share a block. */
 const PART_BYTES = 1_048_576
 /** What an event counts without its raw record. */
@@ -53,7 +63,7 @@ export class Gathered {
   add(found: ToRecord): boolean {
     this.#found.push(found)
     // Sealed and in JSON, a text takes twice its length.
-    this.#bytes += EVENT_BYTES + 2 * (found.raw?.text.length ?? 0)
+    this.#bytes += Math.max(EVENT_BYTES, found.bytes ?? 0) + 2 * (found.raw?.text.length ?? 0)
     return this.#bytes >= PART_BYTES
   }
 
@@ -82,28 +92,28 @@ export class EventRecorder {
   }
 
   /** Resolves once the ledger has all of these events. Rejects if `signal` aborts. */
-  async record(found: readonly ToRecord[], signal: AbortSignal): Promise<void> {
+  async record(found: readonly ToRecord[], signal: AbortSignal, stage: Stage = 'ordered'): Promise<void> {
     const part = new Gathered()
     const parts = found.flatMap((each) => (part.add(each) ? [part.take()] : []))
     await Promise.all(
       [...parts, part.take()].map((each) =>
-        this.#lanes[this.#next++ % LANES]!.run(() => this.#write(each, signal)),
+        this.#lanes[this.#next++ % LANES]!.run(() => this.#write(each, signal, stage)),
       ),
     )
   }
 
-  async #write(found: readonly ToRecord[], signal: AbortSignal): Promise<void> {
-    const outcomes = await writeAll(found, (items) => this.#submit(items), this.#policy(signal))
+  async #write(found: readonly ToRecord[], signal: AbortSignal, stage: Stage): Promise<void> {
+    const outcomes = await writeAll(found, (items) => this.#submit(items, stage), this.#policy(signal, stage))
     if (outcomes.some(({ state }) => state === 'unsettled')) throw signal.reason
   }
 
   /** The other system does not send a record again, so only an invalid event is given up. */
-  #policy(signal: AbortSignal): WritePolicy<ToRecord> {
+  #policy(signal: AbortSignal, stage: Stage): WritePolicy<ToRecord> {
     const wait = (found: ToRecord, error: unknown) => this.#wait(found, error)
     return {
-      stage: 'ordered',
+      stage,
       on: {
-        conflict: (found, error) => this.#keepBoth(found, error),
+        conflict: (found, error) => this.#keepBoth(found, error, stage),
         refusal: (found, error) => this.#repair(found, error),
         unknownKey: wait,
         unavailable: wait,
@@ -116,14 +126,14 @@ export class EventRecorder {
   }
 
   /** Holds back the events that cannot be sealed now. */
-  async #submit(found: readonly ToRecord[]): Promise<Answer[]> {
+  async #submit(found: readonly ToRecord[], stage: Stage): Promise<Answer[]> {
     const sender = { name: this.#principal.name, known: true, isUnordered: true }
     if (!(await this.#applyRules(found))) return []
     const sealed = await Promise.all(found.map((each) => this.#seal(each)))
     const events = sealed.filter((event) => event !== undefined)
     if (events.length === 0) return []
     const { intake } = this.#kernel
-    const answers = await intake.submitEvents(events, this.#principal, 'ordered', TIMEOUT_MS, sender)
+    const answers = await intake.submitEvents(events, this.#principal, stage, TIMEOUT_MS, sender)
     let next = 0
     return sealed.map((event) => event && answers[next++])
   }
@@ -132,8 +142,10 @@ export class EventRecorder {
   async #applyRules(found: readonly ToRecord[]): Promise<boolean> {
     try {
       const results = await this.#kernel.sealEvents(found.map(({ event }) => event))
-      for (const [i, { event, isSealed }] of results.entries())
+      for (const [i, { event, isSealed, isCut }] of results.entries()) {
         if (isSealed) this.#sealed.set(found[i]!, event)
+        if (isCut) found[i]!.onLoss?.('too-large')
+      }
       return true
     } catch (error) {
       const facts = { from: this.#principal.name, code: errorCode(error), error: errorMessage(error) }
@@ -177,12 +189,14 @@ export class EventRecorder {
   }
 
   /** An event with other content gets an id that is derived from that content. */
-  async #keepBoth(found: ToRecord, error: unknown): Promise<Decision<ToRecord>> {
+  async #keepBoth(found: ToRecord, error: unknown, stage: Stage): Promise<Decision<ToRecord>> {
     const { event } = found
     const sealed = this.#sealed.get(found)
     const recorded = await this.#recorded(error, sealed ?? event)
     // Another node may have recorded it just now.
-    if (!recorded) return 'retry'
+    if (!recorded || !reached(recorded, stage)) return 'retry'
+    const hasSameTime = event.time === undefined || event.time === recorded.time
+    if (found.isIdUnique && hasSameTime && !recorded.isForeign) return 'accept'
     const sha256 = recorded.isForeign ? undefined : recorded.data.sha256
     const suffix = `/${shortHash(JSON.stringify(sealed ? withoutCiphertexts(sealed) : event.data))}`
     // Another release may have kept other fields of the same record.
@@ -212,6 +226,7 @@ export class EventRecorder {
     }
     if (!(error instanceof FormatError)) return this.#wait(found, error)
     this.#logger.error(facts, 'an event is not recorded: it is not valid')
+    found.onLoss?.(facts.code)
     return 'reject'
   }
 
@@ -233,7 +248,7 @@ export class EventRecorder {
     const event = eventsIn(view).find((each) => each.source === source && each.id === id)
     if (!event) return undefined
     const isForeign = view.submitter !== undefined && reporterOf(view.submitter, event).kind === 'other'
-    return { data: isObject(event.data) ? event.data : {}, isForeign }
+    return { data: isObject(event.data) ? event.data : {}, time: event.time, status: view.status, isForeign }
   }
 }
 

@@ -87,7 +87,11 @@ const FAULTS: readonly Fault[] = [
  * The message has no password.
  * @param own faults whose advice depends on what the database is used for
  */
-export function explainFault(name: string, error: unknown, own: readonly Fault[]): { readonly code: 'database' | 'database-access'; readonly message: string } {
+export function explainFault(
+  name: string,
+  error: unknown,
+  own: readonly Fault[],
+): { readonly code: 'database' | 'database-access'; readonly message: string } {
   const codes = codesOf(error)
   // Drivers repeat an address that they cannot read.
   const said = errorMessage(error).replace(/(?<=:\/\/).*@/gs, '')

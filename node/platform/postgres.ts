@@ -16,7 +16,11 @@ const BEGIN = `BEGIN; SET LOCAL search_path TO pg_catalog; SET LOCAL row_securit
   SET LOCAL idle_in_transaction_session_timeout TO ${ANSWER_MS}`
 
 /** @param signal cuts the connection, also if the server does not respond */
-export async function connectPostgres(url: string, application: string, signal?: AbortSignal): Promise<pg.Client> {
+export async function connectPostgres(
+  url: string,
+  application: string,
+  signal?: AbortSignal,
+): Promise<pg.Client> {
   signal?.throwIfAborted()
   const client = new pg.Client({
     connectionString: url,
@@ -45,7 +49,11 @@ export async function inTransaction<T>(client: pg.Client, work: () => Promise<T>
 }
 
 /** Resolves names by the user's search path. A pooled connection may still have that of another client. */
-export function queryOnUserPath(client: pg.Client, text: string, values: unknown[] = []): Promise<pg.QueryResult> {
+export function queryOnUserPath(
+  client: pg.Client,
+  text: string,
+  values: unknown[] = [],
+): Promise<pg.QueryResult> {
   return inTransaction(client, async () => {
     await client.query('SET LOCAL search_path TO DEFAULT')
     return client.query(text, values)

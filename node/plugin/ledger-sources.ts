@@ -1,5 +1,6 @@
 /** Runs sources that record in the node's own ledger, and keep their cursors in its directory. */
 import type { JsonObject } from '../../src/json.ts'
+import type { Stage } from '../api/stages.ts'
 import { Cursors } from '../kernel/cursors.ts'
 import { EventRecorder, type RecorderPorts, type ToRecord } from '../kernel/event-recorder.ts'
 import { findingOf } from '../kernel/finding-event.ts'
@@ -22,7 +23,7 @@ export interface LedgerOutput {
   /** A source moves its cursor only after `record` has resolved. */
   readonly cursors: Pick<Cursors, 'get' | 'set'>
   /** Resolves once the ledger has all of these events. */
-  record(events: readonly ToRecord[]): Promise<void>
+  record(events: readonly ToRecord[], stage?: Stage): Promise<void>
   /** Those of the events that the ledger does not have. */
   missing(events: readonly JsonObject[]): Promise<JsonObject[]>
   /** The data of the event that a node has recorded with the source and id of this one. */
@@ -74,7 +75,7 @@ export function ledgerOutput(
     return {
       node: name,
       cursors,
-      record: (events) => watched(recorder.record(events, signal)),
+      record: (events, stage) => watched(recorder.record(events, signal, stage)),
       missing: (events) => watched(recorder.missing(events)),
       found: (event) => watched(recorder.found(event)),
       alert: (finding) => outbox.record(findingOf({ ...finding, reporter: name, ledger, now: clock.now() })),

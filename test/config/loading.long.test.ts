@@ -24,6 +24,7 @@ const UNUSED = [
   'sources/webhooks/config.ts',
   'sources/webhooks/open.ts',
   'sources/collector/config.ts',
+  'sources/postgres/config.ts',
   'sources/cloudtrail/files/',
   'sinks/mirrors/mirrors.ts',
   'features/qkd/kme/kme.ts',

@@ -60,9 +60,14 @@ for (const [name, start] of Object.entries(SUBJECTS)) {
     })
 
     if (!name.includes('redelivery')) {
-      it('records the digest of a bad record, and its neighbours', async () => {
+      it('keeps a bad record or its digest, and records its neighbours', async () => {
         await deliver(subject!.bad!)
         await until(() => host.events().some(isUnreadable), PATIENCE_MS)
+        if (subject!.removeBad) {
+          await until(() => statuses()[0]!.reason !== undefined, PATIENCE_MS)
+          assert.deepEqual(await subject!.removeBad(), [subject!.bad])
+          return until(() => statuses()[0]!.reason === undefined, PATIENCE_MS)
+        }
         const digests = host
           .events()
           .filter(isUnreadable)

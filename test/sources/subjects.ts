@@ -19,6 +19,7 @@ import { readLogs } from '../../node/sources/collector/config.ts'
 import { fileSource } from '../../node/sources/collector/file-source.ts'
 import { oktaSource } from '../../node/sources/collector/okta-source.ts'
 import type { LogPorts } from '../../node/sources/collector/prepare-line.ts'
+import { OutboxSource } from '../../node/sources/postgres/outbox-source.ts'
 import { openStreams } from '../../node/sources/webhooks/config.ts'
 import { startRedelivery } from '../../node/sources/webhooks/github-redelivery.ts'
 import { meterStreams } from '../../node/sources/webhooks/meters.ts'
@@ -26,8 +27,9 @@ import { startStreams } from '../../node/sources/webhooks/streams.ts'
 import { BUCKET, record, TestKey, TrailWriter, writeObjects } from '../../scripts/support/trail-writer.ts'
 import { EVENT } from '../ledger/fixture.ts'
 import { startAzurite } from '../support/azurite.ts'
-import { startKafka, startNats } from '../support/databases.ts'
+import { startKafka, startNats, startPostgres } from '../support/databases.ts'
 import { startMoto } from '../support/moto.ts'
+import { sql } from '../support/outbox-table.ts'
 import { type Relay, startRelay } from '../support/relay.ts'
 import { startSeaweedfs } from '../support/seaweedfs.ts'
 import { setEnv } from '../support/set-env.ts'
@@ -39,6 +41,8 @@ export interface Subject {
   readonly good?: (number: number) => string
   /** The text of a record that cannot become an event. */
   readonly bad?: string
+  /** For a source that leaves a bad record in the other system, instead of recording its digest. Returns those that it has removed. */
+  removeBad?(): Promise<unknown[]>
   /** Hands these records to the other system, in one file or batch if it has such. */
   deliver?(records: readonly string[]): Promise<unknown>
   /** The other system stops responding, or cannot be read. */
@@ -209,6 +213,24 @@ export const SUBJECTS: Record<string, (setting: Setting) => Promise<Subject | un
         relay.resume()
       },
       afterStop: () => sleep(LONG_POLL_MS),
+    }
+  },
+
+  async 'an outbox table in PostgreSQL'(setting) {
+    const server = await startPostgres()
+    if (!server) return undefined
+    await sql(server.url, 'CREATE TABLE outbox (id serial PRIMARY KEY, action text)')
+    const relay = await startRelay(Number(new URL(server.url).port))
+    const from = `postgres://qat@127.0.0.1:${relay.port}/postgres`
+    const removeBad = `DELETE FROM outbox WHERE action <> 'read' RETURNING action`
+    return {
+      run: running(setting, () => new OutboxSource({ from, table: 'outbox', source: '//app' })),
+      good: () => 'read',
+      bad: 'no action',
+      deliver: (records) =>
+        sql(server.url, 'INSERT INTO outbox (action) SELECT unnest($1::text[])', [records]),
+      removeBad: async () => (await sql(server.url, removeBad)).map(({ action }) => action),
+      ...behind(relay, server.stop),
     }
   },
 

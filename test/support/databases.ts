@@ -94,12 +94,16 @@ export async function startShardedMongo(): Promise<Database | undefined> {
   }
 }
 
+export interface Pooler extends Database {
+  readonly postgres: LocalDatabase
+}
+
 /** PgBouncer in transaction mode, in front of a PostgreSQL. All clients of a database share one connection. */
-export async function startPgBouncer(): Promise<Database | undefined> {
+export async function startPgBouncer(): Promise<Pooler | undefined> {
   const pgbouncer = await findProgram('pgbouncer')
   const postgres = pgbouncer && (await startPostgres())
   if (!pgbouncer || !postgres) return undefined
-  // After a login that fails because PostgreSQL is still starting, it waits 15 s.
+  // After a login that fails because PostgreSQL is still starting, it refuses clients for a while.
   while (!(await emptyDatabase(postgres.url, 'ready').catch(() => undefined))) await sleep(100)
   const dir = await mkdtemp(join(tmpdir(), 'qat-pgbouncer-'))
   const [port] = await freePorts(1)
@@ -113,6 +117,7 @@ export async function startPgBouncer(): Promise<Database | undefined> {
     'auth_type = any',
     'pool_mode = transaction',
     'default_pool_size = 1',
+    'server_login_retry = 1',
   ]
   await writeFile(join(dir, 'pgbouncer.ini'), `${settings.join('\n')}\n`)
   await ownerOf(dir)
@@ -120,7 +125,7 @@ export async function startPgBouncer(): Promise<Database | undefined> {
   const args = [...(process.getuid?.() === 0 ? ['--user', 'postgres'] : []), join(dir, 'pgbouncer.ini')]
   const run = () => spawn(pgbouncer.path, args, { stdio: 'ignore' })
   const pooler = await started(run, 'SIGKILL', dir, port!, `postgres://qat@127.0.0.1:${port}/postgres`)
-  return { url: pooler.url, stop: () => pooler.crash().then(pooler.stop).then(postgres.stop) }
+  return { url: pooler.url, postgres, stop: () => pooler.crash().then(pooler.stop).then(postgres.stop) }
 }
 
 /** NATS with JetStream from the PATH. */

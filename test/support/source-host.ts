@@ -52,7 +52,7 @@ export class SourceHost {
     const verdict = this.#verdictOn(event)
     if (verdict && 'error' in verdict) return verdict
     this.#ledger.set(nameOf(event), event)
-    return { id: nameOf(event), status: 'ordered' }
+    return { id: nameOf(event), status: 'final' }
   }
 
   /** Runs `work` as one pass. Returns the messages of the parts that have failed. */

@@ -24,7 +24,7 @@ Examples:
   qat source preview sample.json --dir ledger/alpha --for ehr
   tail -n 100 audit.jsonl | qat source preview - --dir ledger/alpha
 
-The command reads the sample as the webhook, stream or log in DIR/qat.yaml
+The command reads the sample as the webhook, stream, log or table in DIR/qat.yaml
 would, and applies "vault.rules". It needs no node, and records nothing.
 
 The exit code is 0 if every record fits, and 1 otherwise. See
@@ -35,9 +35,12 @@ export function addPreviewCommand(program: Command): void {
   program
     .command('preview')
     .description('show the events that a sample would become')
-    .argument('<sample>', 'a body or a part of a log; - for standard input')
+    .argument('<sample>', 'a body, a part of a log, or rows as JSON; - for standard input')
     .requiredOption('--dir <dir>', 'directory with qat.yaml')
-    .option('--for <name>', 'name of the webhook or stream, or "from" of the log (default: the only one)')
+    .option(
+      '--for <name>',
+      'name of the webhook, stream or table, or "from" of the log (default: the only one)',
+    )
     .option('--header <header>', 'header of the delivery, as "Name: value"; repeatable', withHeader)
     .addHelpText('after', EXAMPLES)
     .action(async (path: string, _options, self: Command) => preview(path, self.optsWithGlobals<Options>()))

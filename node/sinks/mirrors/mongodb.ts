@@ -14,6 +14,7 @@ import {
 import { equalBytes } from '../../../src/bytes.ts'
 import { SpelledNumber } from '../../../src/exact-json.ts'
 import { isObject, type Json, type JsonObject } from '../../../src/json.ts'
+import { withoutCredentials } from '../../platform/text.ts'
 import { explained } from './database-errors.ts'
 import { COLLECTIONS, type Collection, type Document, type Documents } from './documents.ts'
 import {
@@ -25,7 +26,6 @@ import {
   MIRROR_VERSION,
   type MirrorTarget,
 } from './mirror-target.ts'
-import { withoutCredentials } from '../../platform/text.ts'
 
 const { EJSON } = BSON
 

@@ -2,9 +2,9 @@
 import { invariant } from '../../../src/errors.ts'
 import { brokerKind, parseBrokerAddress } from '../../platform/broker.ts'
 import { OperationError } from '../../platform/operation-error.ts'
-import { isHttpAddress, parseHttpAddress } from './http-address.ts'
-import { type FeedTarget, type MirrorTarget, type TargetPorts } from './mirror-target.ts'
 import { withoutCredentials } from '../../platform/text.ts'
+import { isHttpAddress, parseHttpAddress } from './http-address.ts'
+import type { FeedTarget, MirrorTarget, TargetPorts } from './mirror-target.ts'
 
 /** Throws OperationError usage for other addresses, and MirrorError. */
 export async function openFeedTarget(url: string, ports?: TargetPorts): Promise<FeedTarget> {

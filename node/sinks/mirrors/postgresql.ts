@@ -4,6 +4,7 @@ import { FormatError } from '../../../src/errors.ts'
 import { parseExactJson, SpelledNumber } from '../../../src/exact-json.ts'
 import { isObject, type Json, type JsonObject } from '../../../src/json.ts'
 import { connectPostgres, inTransaction, queryOnUserPath } from '../../platform/postgres.ts'
+import { withoutCredentials } from '../../platform/text.ts'
 import { COLUMNS, columnOf } from './columns.ts'
 import { CREATE_UTF8, explained } from './database-errors.ts'
 import { COLLECTIONS, type Collection, type Document, type Documents } from './documents.ts'
@@ -17,7 +18,6 @@ import {
   MirrorError,
   type MirrorTarget,
 } from './mirror-target.ts'
-import { withoutCredentials } from '../../platform/text.ts'
 
 /** SQL_ASCII stores the bytes as they come. */
 const FULL_ENCODINGS: readonly string[] = ['UTF8', 'SQL_ASCII']

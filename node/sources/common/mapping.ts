@@ -18,7 +18,7 @@ import { type RecordPath, readPath, scalarText } from './record-path.ts'
 
 const ATTRIBUTES = ['id', 'type', 'subject', 'time']
 const TEXTS = [...ATTRIBUTES, 'actor', 'action', 'object', 'outcome', 'purpose', 'recipient']
-const FIELDS = [...TEXTS, 'before', 'after']
+export const FIELDS = [...TEXTS, 'before', 'after']
 /** Every record should have these, if the mapping names them. */
 const EXPECTED = [...ATTRIBUTES, 'actor']
 /** The collector writes these members of `data`. */
