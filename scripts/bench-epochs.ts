@@ -12,7 +12,7 @@ import { initCluster } from '../node/folder/init.ts'
 import type { PublicKey } from '../src/crypto/suite.ts'
 import type { JsonObject } from '../src/json.ts'
 import { DEFAULT_LIMITS, FOUNDING_LIMITS, type GenesisParameters } from '../src/ledger/genesis.ts'
-import { submitter } from './bench/cluster.ts'
+import { submitEach } from './bench/cluster.ts'
 import { conclude } from './bench/conclude.ts'
 import { round, sum } from './bench/figures.ts'
 import { inFolder } from './bench/folder.ts'
@@ -184,19 +184,14 @@ async function submitAll(
   requests: readonly Buffer[],
   clients: number,
 ): Promise<Cost> {
-  const { submit, close } = submitter(nodes.map(({ rpc }) => rpc))
   const meter = new ClusterMeter(nodes)
   await meter.begin()
   const startMs = performance.now()
-  const waiting = requests.values()
-  const client = async (): Promise<void> => {
-    for (const request of waiting) {
-      let outcome = await submit(request)
-      while (outcome === 'later') outcome = await submit(request)
-      if (outcome !== 'done') throw new Error(`An entry failed: ${outcome.failed}`)
-    }
-  }
-  await Promise.all(Array.from({ length: clients }, client)).finally(close)
+  await submitEach(
+    nodes.map(({ rpc }) => rpc),
+    requests,
+    clients,
+  )
   let until: string | undefined
   for (const { rpc } of nodes) {
     const { call } = createClient(rpc, { token, timeoutMs: 2 * CLOSE_MS })

@@ -84,6 +84,24 @@ export function submitter(urls: readonly string[]) {
   }
 }
 
+/** Resolves once each of the prepared requests has reached its stage. */
+export async function submitEach(
+  urls: readonly string[],
+  requests: readonly Buffer[],
+  clients: number,
+): Promise<void> {
+  const { submit, close } = submitter(urls)
+  const waiting = requests.values()
+  const client = async (): Promise<void> => {
+    for (const request of waiting) {
+      let outcome = await submit(request)
+      while (outcome === 'later') outcome = await submit(request)
+      if (outcome !== 'done') throw new Error(`An entry failed: ${outcome.failed}`)
+    }
+  }
+  await Promise.all(Array.from({ length: clients }, client)).finally(close)
+}
+
 interface Answer {
   readonly result?: { readonly status: string }
   readonly error?: { readonly message: string; readonly data?: { readonly retryAfterMs?: number } }
