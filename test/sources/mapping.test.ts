@@ -43,6 +43,17 @@ describe('a mapping', () => {
     )
   })
 
+  it('takes a padded text and a whole number with a point for the plain value', () => {
+    const record = parseRecord('{"a":" 4711 ","b":4711.0}') as JsonObject
+    deepEqual([take('a', record), take('b', record), take('{b}', record)], ['4711', 4711, '4711'])
+  })
+
+  it('lets no missing or untranslated outcome pass for a success', () => {
+    const outcome = { path: 'a', values: { none: null } }
+    const found = [{}, { a: 'other' }, { a: 'none' }].map((record) => map({ outcome }, record).event.data)
+    deepEqual(found, [{ outcome: 'unknown' }, { outcome: 'unknown' }, {}])
+  })
+
   it('reads times as programs write them', () => {
     const unix = [1767225600.5, 1767225600500, 1767225600500000, '1767225600500000000']
     for (const at of [

@@ -3,7 +3,7 @@ import { FormatError } from '../../../src/errors.ts'
 import { parseExactJson } from '../../../src/exact-json.ts'
 import { isObject, type Json, type JsonObject } from '../../../src/json.ts'
 import { JSON_DEPTH_MAX } from '../../../src/limits.ts'
-import { jsonFault } from '../../platform/json-fault.ts'
+import { isUnfinished, jsonFault } from '../../platform/json-fault.ts'
 import { eventOfRecord, type MappedRecord, type Mapping } from './mapping.ts'
 
 /** Encrypted, it still fits into an entry. */
@@ -25,7 +25,11 @@ export function parseRecord(text: string): Json {
     if (fault === undefined)
       throw new FormatError(error.code, `The record ${CAUSES[error.code] ?? 'is invalid'}.`)
     const place = text.includes('\n') ? fault : fault.replace('line 1, ', '')
-    throw new FormatError('json-syntax', `The record is not valid JSON at ${place}.`)
+    const hint = 'Look there for a comment, a trailing comma, NaN or other text without double quotes.'
+    throw new FormatError(
+      'json-syntax',
+      `The record is not valid JSON at ${place}.${isUnfinished(text) ? '' : ` ${hint}`}`,
+    )
   }
 }
 

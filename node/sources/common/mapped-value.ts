@@ -22,8 +22,8 @@ const Choice = Type.Object(
 )
 type Choice = Static<typeof Choice>
 
-/** Empty if the record has nothing there. `unlisted` if it has a value that `values` does not translate. */
-type Found = readonly Json[] | 'unlisted'
+/** Empty if the record has nothing there. `unlisted` if `values` lacks its value, and `omitted` if that gives null. */
+type Found = readonly Json[] | 'unlisted' | 'omitted'
 /** @param data the fields that have been mapped so far */
 type Read = (record: JsonObject, data: JsonObject) => Found
 
@@ -54,7 +54,7 @@ export function readMappedValue(setting: Json, place: Path, earlier: readonly st
       let none: Found = []
       for (const { read } of choices) {
         const found = read(record, data)
-        if (found === 'unlisted') none = found
+        if (typeof found === 'string') none = found
         else if (found.length > 0) return found
       }
       return none
@@ -91,7 +91,8 @@ function readerOf({ path, text, needs, pattern, column, values }: Choice, earlie
     if (!translate) return texts
     const translated = texts.map(translate)
     const kept = translated.filter((each) => typeof each === 'string')
-    return kept.length === 0 && translated.includes(undefined) ? 'unlisted' : kept
+    if (kept.length > 0 || texts.length === 0) return kept
+    return translated.includes(undefined) ? 'unlisted' : 'omitted'
   }
 }
 

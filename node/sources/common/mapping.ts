@@ -14,13 +14,15 @@ import { editedText } from '../../platform/json-fault.ts'
 import { parseTime } from '../../platform/times.ts'
 import { parseYaml } from '../../platform/yaml-text.ts'
 import { type MappedValue, readMappedValue } from './mapped-value.ts'
-import { type RecordPath, readPath, scalarText } from './record-path.ts'
+import { normalized, type RecordPath, readPath, scalarText } from './record-path.ts'
 
 const ATTRIBUTES = ['id', 'type', 'subject', 'time']
 const TEXTS = [...ATTRIBUTES, 'actor', 'action', 'object', 'outcome', 'purpose', 'recipient']
 export const FIELDS = [...TEXTS, 'before', 'after']
 /** Every record should have these, if the mapping names them. */
 const EXPECTED = [...ATTRIBUTES, 'actor']
+/** An event without an outcome counts as a success. */
+const UNKNOWN = 'unknown'
 /** The collector writes these members of `data`. */
 const RESERVED = ['sha256', 'rawRecord', '__proto__']
 /** Leaves room for the suffix that an id gets after a conflict. */
@@ -103,6 +105,7 @@ export function eventOfRecord(
       if (value !== undefined) found[name] = value
     } catch (error) {
       if (!(error instanceof FormatError)) throw error
+      if (name === 'outcome') found[name] = UNKNOWN
       faults.set(name, `"${name}" cannot be taken from ${from}. ${errorMessage(error)}`)
     }
   }
@@ -127,13 +130,15 @@ const unfit = (why: string): FormatError => new FormatError('bad-field', why)
 
 function fieldOf(name: string, values: ReturnType<MappedValue['read']>): Json | undefined {
   if (values === 'unlisted') throw unfit('"values" does not list the value there.')
-  if (values.length === 0) {
+  if (values === 'omitted' && name !== 'type') return undefined
+  if (values === 'omitted' || values.length === 0) {
+    if (name === 'outcome') return UNKNOWN
     if (!EXPECTED.includes(name)) return undefined
     const hint = name === 'type' ? ' Write a constant as { text: … }.' : ''
     throw unfit(`The record has no value there.${hint}`)
   }
   if (!TEXTS.includes(name)) {
-    const distinct = [...new Set(values)]
+    const distinct = [...new Set(FIELDS.includes(name) ? values : values.map(normalized))]
     return distinct.length === 1 ? distinct[0] : distinct
   }
   const text = scalarText(values[0]!)

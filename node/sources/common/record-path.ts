@@ -1,5 +1,6 @@
 /** Paths into a JSON record, as people know them from jq, JSONPath and JSON Pointer: `agent[requestor=true].who.name`. */
 import { FormatError } from '../../../src/errors.ts'
+import { parseExactJson, SpelledNumber } from '../../../src/exact-json.ts'
 import { isObject, type Json, type JsonObject } from '../../../src/json.ts'
 import { matches } from '../../../src/ledger/pattern.ts'
 
@@ -63,8 +64,15 @@ function valuesInMember(value: JsonObject, path: RecordPath, from: number): Json
   return []
 }
 
-/** A text without the space around it, a number with all its digits, `true` or `false`. */
+/** Exporters pad texts and write 4711 as 4711.0, which must not make another person or status of it. */
+export function normalized(value: Json): Json {
+  if (typeof value === 'string') return value.trim()
+  if (!(value instanceof SpelledNumber)) return value
+  return parseExactJson(value.spelled.replace(/\.0+$/, ''), value.spelled.length)
+}
+
+/** A text, a number with all its digits, `true` or `false`. */
 export function scalarText(value: Json): string | undefined {
   if (value === null || Array.isArray(value) || isObject(value)) return undefined
-  return typeof value === 'string' ? value.trim() : JSON.stringify(value)
+  return typeof value === 'string' ? value.trim() : JSON.stringify(normalized(value))
 }
