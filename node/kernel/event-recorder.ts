@@ -95,10 +95,11 @@ export class EventRecorder {
   async record(found: readonly ToRecord[], signal: AbortSignal, stage: Stage = 'ordered'): Promise<void> {
     const part = new Gathered()
     const parts = found.flatMap((each) => (part.add(each) ? [part.take()] : []))
+    const rest = part.take()
+    // An empty part would use up a turn, so that all full ones would share a lane.
+    if (rest.length > 0) parts.push(rest)
     await Promise.all(
-      [...parts, part.take()].map((each) =>
-        this.#lanes[this.#next++ % LANES]!.run(() => this.#write(each, signal, stage)),
-      ),
+      parts.map((each) => this.#lanes[this.#next++ % LANES]!.run(() => this.#write(each, signal, stage))),
     )
   }
 

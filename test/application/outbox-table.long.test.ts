@@ -151,6 +151,19 @@ describe('an outbox table', function () {
     assert.deepEqual(actors(), ['dana', 'staff/dana'])
   })
 
+  it('submits the next batch while the first one is not final yet', async () => {
+    await create(`${UUID}, ${COLUMNS}`)
+    await run('INSERT INTO outbox (actor) SELECT generate_series(1, 2000)')
+    const { promise: final, resolve } = Promise.withResolvers<void>()
+    whileRecording(() => final)
+    start()
+    await until(() => host.events().length > 0, 20_000)
+    await untilRows(2_000)
+    resolve()
+    await untilRows(0)
+    assert.equal(new Set(actors()).size, 2_000)
+  })
+
   it('reads a partitioned table with quoted names and a key of two columns', async () => {
     const table = '"My App"."Audit Outbox"'
     await run(`CREATE SCHEMA "My App"; GRANT USAGE ON SCHEMA "My App" TO node;
