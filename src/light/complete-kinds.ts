@@ -11,8 +11,8 @@ export const KIND_TYPES = {
     ...['deploy', 'deployed', 'deployment'].flatMap((word) => [
       word,
       `${word}.*`,
-      `*.*.${word}`,
-      `*.*.${word}.*`,
+      `*.${word}`,
+      `*.${word}.*`,
     ]),
     'com.azure.devops.*.deployment-completed-event',
     'com.github.deployment_status.created',

@@ -7,9 +7,9 @@ import (
 
 // deploymentTypes are the patterns for which the kind "deployment" stands (section 17).
 var deploymentTypes = []string{
-	"deploy", "deploy.*", "*.*.deploy", "*.*.deploy.*",
-	"deployed", "deployed.*", "*.*.deployed", "*.*.deployed.*",
-	"deployment", "deployment.*", "*.*.deployment", "*.*.deployment.*",
+	"deploy", "deploy.*", "*.deploy", "*.deploy.*",
+	"deployed", "deployed.*", "*.deployed", "*.deployed.*",
+	"deployment", "deployment.*", "*.deployment", "*.deployment.*",
 	"com.azure.devops.*.deployment-completed-event",
 	"com.github.deployment_status.created",
 	"dev.cdevents.service.upgraded*",

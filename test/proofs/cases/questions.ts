@@ -5,8 +5,8 @@ import { bytes } from '../signing.ts'
 import { paged } from './containers.ts'
 import { asking, warned } from './warnings.ts'
 
-const DEPLOYMENT = `deploy deploy.* *.*.deploy *.*.deploy.* deployed deployed.* *.*.deployed *.*.deployed.*
-deployment deployment.* *.*.deployment *.*.deployment.* com.azure.devops.*.deployment-completed-event
+const DEPLOYMENT = `deploy deploy.* *.deploy *.deploy.* deployed deployed.* *.deployed *.deployed.*
+deployment deployment.* *.deployment *.deployment.* com.azure.devops.*.deployment-completed-event
 com.github.deployment_status.created dev.cdevents.service.upgraded*`.split(/\s/)
 
 const subjects = ['web@1', '@a/b@c@d@e@f', 'web@2', 'web@2@eu', 'web-2@1', 'web@*']

@@ -21,7 +21,7 @@ DEPLOYMENT_TYPES = (
     *(
         pattern
         for word in ("deploy", "deployed", "deployment")
-        for pattern in (word, f"{word}.*", f"*.*.{word}", f"*.*.{word}.*")
+        for pattern in (word, f"{word}.*", f"*.{word}", f"*.{word}.*")
     ),
     "com.azure.devops.*.deployment-completed-event",
     "com.github.deployment_status.created",
