@@ -1,4 +1,5 @@
 /** Writes contents to a spool, chained to the events before them. From then on they cannot be lost. */
+import { randomBytes } from 'node:crypto'
 import { mkdtemp } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -61,12 +62,13 @@ async function appendAll(contents: readonly Content[], spool: Spool, keeping: Ke
   const { rpc } = target
   const sender = signer ? { key: keyId(signer.publicKey) } : { ...(holder !== undefined && { holder }) }
   const ledger = keeping.ledger ?? (signer && (await spool.ledgerAt(rpc)))
+  const hasGroups = keeping.hasGroups ?? ((await spool.ledgerWithGroupsAt(rpc)) ? true : undefined)
   const files: KeptFile[] = []
   for (const content of contents) {
     const route: Route = { rpc, ...sender, ...('statement' in content && { statements: true }) }
     let written!: Written
     const file = await spool.append(route, async (last, id) => {
-      written = await fileFor(content, last, id, { ...keeping, ledger })
+      written = await fileFor(content, last, id, { ...keeping, ledger, hasGroups })
       return written
     })
     files.push({ ...file, parcel: written.waiting })
@@ -86,7 +88,8 @@ async function fileFor(
     const signed = [submittable(await signStatement(content.statement, signer))]
     return { last: { number: before.number + 1 }, waiting: { signed } }
   }
-  const { events, last } = chainEvents(content.events, chain, before, formatInstant(Date.now()))
+  const random = hasGroups ? randomBytes : undefined
+  const { events, last } = chainEvents(content.events, chain, before, formatInstant(Date.now()), random)
   const keys = content.keys && { keys: content.keys }
   if (signer && ledger !== undefined) {
     const signed = (await signAll(events, ledger, signer, hasGroups)).map(submittable)

@@ -9,7 +9,7 @@ import type { JsonObject } from '../json.ts'
 /** The extension attribute: the names of the added attributes, separated by spaces. */
 const FILLED_IN = 'filledin'
 /** The place of an event in a spool: see spool-chain.ts. */
-export const SPOOL_ATTRIBUTES = ['spool', 'spoolnumber', 'spoolprevious'] as const
+export const SPOOL_ATTRIBUTES = ['spool', 'spoolnumber', 'spoolprevious', 'spoolsalt'] as const
 /** The pipeline run that recorded the event: another attempt or step may record it again. */
 const CONTEXT_ATTRIBUTES = [
   'repository',

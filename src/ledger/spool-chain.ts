@@ -21,18 +21,25 @@ const MISSING_MAX = 100_000
 /** Filled in after an event has left its spool, or only known then. */
 const LATER = ['ledger', 'authtype', 'authid', 'authclaims']
 
-/** Gives the events their places behind `last`, and a time if they have none. Throws FormatError bad-event. */
+const SALT_BYTES = 16
+
+/**
+ * Gives the events their places behind `last`, and a time if they have none. Throws FormatError bad-event.
+ * @param random salts each event, so that the next one confirms no guess of it. Nodes may not know salts before protocol version 3.
+ */
 export function chainEvents(
   events: readonly JsonObject[],
   spool: string,
   last: Link,
   time: string,
+  random?: (length: number) => Uint8Array,
 ): { readonly events: JsonObject[]; readonly last: Link } {
   let link = last
   const chained = events.map((event) => {
     checkFilledByClient(event)
     const place = { spool, spoolnumber: link.number + 1, ...(link.hash && { spoolprevious: link.hash }) }
-    const complete = fillIn(event, { time, ...place })
+    const salt = random && { spoolsalt: toHex(random(SALT_BYTES)) }
+    const complete = fillIn(event, { time, ...place, ...salt })
     link = { number: link.number + 1, hash: chainHash(complete) }
     return complete
   })

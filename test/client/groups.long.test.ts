@@ -8,7 +8,7 @@ import { Spool } from '../../node/spool/spool.ts'
 import { summaryOf } from '../../node/spool/summary.ts'
 import { keyId } from '../../src/crypto/keys.ts'
 import { DEFAULT_LIMITS } from '../../src/ledger/genesis.ts'
-import { chainEvents } from '../../src/ledger/spool-chain.ts'
+import { chainEvents, chainHash } from '../../src/ledger/spool-chain.ts'
 import { qat, scratch } from '../cli/run-qat.ts'
 import { event, startCluster, type TestCluster } from '../support/cluster.ts'
 
@@ -124,6 +124,17 @@ describe('events that a client records together', function () {
       await Promise.all(calls.map((each) => ledger.record(each, { wait: 'pending' })))
       await ledger.record(events)
       assert.deepEqual((await shapesOf('hasty')).sort(), [2, 2, 3, 3, 3])
+    })
+
+    it('are salted in a spool, so that the hash in the next event confirms no guess', async () => {
+      const events = eventsOf('salted', 'aaa')
+      for (const part of [events.slice(0, 2), events.slice(2)])
+        await log(part, '--token', cluster.token, '--spool', path('salted'))
+      const { entries } = await cluster.call('alpha', 'entry.query', { subject: 'salted', order: 'asc' })
+      const recorded = entries.map(payloadOf)
+      assert.equal(new Set(recorded.map(({ spoolsalt }) => /^[0-9a-f]{32}$/.exec(spoolsalt)[0])).size, 3)
+      assert.equal(recorded[1].spoolprevious, chainHash(recorded[0]))
+      assert.notEqual(recorded[1].spoolprevious, chainHash({ ...recorded[0], spoolsalt: '' }))
     })
 
     it('fill several groups in their order', async () => {

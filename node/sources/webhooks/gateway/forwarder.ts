@@ -1,5 +1,6 @@
 /** Keeps the events of a gateway in a spool on its disk, and sends them to the nodes as soon as one answers. */
 
+import { randomBytes } from 'node:crypto'
 import { keyId } from '../../../../src/crypto/keys.ts'
 import type { Signer } from '../../../../src/crypto/suite.ts'
 import { formatInstant, type JsonObject } from '../../../../src/json.ts'
@@ -151,7 +152,8 @@ export class Forwarder {
     let file: Appended
     try {
       file = await spool.append({ rpc: nodes[0]!, key: keyId(signer.publicKey) }, async (last, queue) => {
-        const chained = chainEvents(events, queue, last, formatInstant(clock.now()))
+        const random = (hasGroups ?? (await spool.ledgerWithGroupsAt(nodes[0]!))) ? randomBytes : undefined
+        const chained = chainEvents(events, queue, last, formatInstant(clock.now()), random)
         const stamped = chained.events.map((event, i) => fillIn(event, waiting[i]!.auth))
         // Only here may a batch be mixed.
         const entries =
