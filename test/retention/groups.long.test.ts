@@ -144,13 +144,17 @@ describe('the events of a signed group', function () {
   })
 
   it('are pruned around one that is held, which can still be proved', async () => {
-    const from = (...sources) => sources.map((source) => event({ source: `//org/brief/${source}` }))
+    const from = (...subjects) => subjects.map((subject) => event({ source: '//org/brief/app', subject }))
     const expiring = from('c', 'd')
     const partly = await submit(...from('a', 'held', 'b'))
     const wholly = await submit(...expiring)
     // Only entries in full tiles are pruned.
     await submit(...Array.from({ length: 256 }, () => ({ source: '//org/filler' })))
-    await retention('hold', 'case', '--source', '//org/brief/held', '--reason', 'A test.')
+    await retention('hold', 'case', '--subject', 'held', '--reason', 'A test.')
+    await assert.rejects(
+      retention('hold', 'case', '--subject', 'a', '--reason', 'Less.'),
+      /already covers other/,
+    )
     await writeFile(
       path('rules.json'),
       JSON.stringify([{ sources: ['//org/brief/*'], types: ['*'], days: 1 }]),

@@ -45,28 +45,35 @@ async function claimedHold(target: Target, name: string): Promise<Json | undefin
 interface Patterns {
   readonly sources: readonly string[]
   readonly types: readonly string[]
+  readonly subjects?: readonly string[] | undefined
 }
 
 /** A hold that cannot be read stops all pruning, so it covers everything. */
 function patternsIn(hold: Json | undefined): Patterns {
-  const { sources, types } = isObject(hold) ? hold : ({} as JsonObject)
+  const { sources, types, subjects } = isObject(hold) ? hold : ({} as JsonObject)
   const listOf = (value: Json | undefined) => (Array.isArray(value) ? value.map(String) : ['*'])
-  return { sources: listOf(sources), types: listOf(types) }
+  return {
+    sources: listOf(sources),
+    types: listOf(types),
+    subjects: subjects === undefined ? undefined : listOf(subjects),
+  }
 }
 
 function refuseNarrower(name: string, before: Patterns, after: Patterns): void {
-  // Patterns of both kinds are a product, so more of each never keep less.
-  const isKept = (kind: keyof Patterns) => before[kind].every((each) => after[kind].includes(each))
-  if (isKept('sources') && isKept('types')) return
+  // Patterns of all kinds are a product, so more of each never keep less.
+  const isKept = (kind: keyof Patterns) =>
+    (before[kind] ?? ['*']).every((each) => after[kind]?.includes(each) ?? true)
+  if (isKept('sources') && isKept('types') && isKept('subjects')) return
   const message =
     `The hold "${name}" already covers other events, which would be pruned. Choose another name, or ` +
-    `repeat these patterns, too:\n\n${patternsText(before)}`
+    `repeat these patterns, too:\n\n${patternsText({ ...before, subjects: before.subjects ?? (after.subjects && ['*']) })}`
   throw new OperationError('refused', message)
 }
 
-export function patternsText({ sources, types }: Patterns): string {
+export function patternsText({ sources, types, subjects }: Patterns): string {
   return factSheet([
     ['Sources', sources.join(', ')],
     ['Types', types.join(', ')],
+    ['Subjects', subjects?.join(', ')],
   ])
 }

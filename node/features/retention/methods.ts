@@ -12,7 +12,14 @@ const Patterns = { sources: Type.Array(Type.String()), types: Type.Array(Type.St
 export type RetentionView = Static<typeof RetentionView>
 export const RetentionView = Type.Object({
   rules: Type.Array(Type.Object({ ...Patterns, days: Type.Integer() })),
-  holds: Type.Array(Type.Object({ name: Type.String(), reason: Type.String(), ...Patterns })),
+  holds: Type.Array(
+    Type.Object({
+      name: Type.String(),
+      reason: Type.String(),
+      ...Patterns,
+      subjects: Type.Optional(Type.Array(Type.String())),
+    }),
+  ),
   decision: Type.Optional(Type.Integer({ description: 'Index of the entry that set the retention policy' })),
   keepRows: Type.Optional(Type.Boolean({ description: 'The rows of epochs stay when entries are pruned' })),
   entries: Type.Integer({ description: 'Number of entries that this node has pruned' }),
@@ -40,7 +47,12 @@ export function retentionMethods(pruning: Pruning): readonly Method[] {
         const { rules = [], holds = [], decision, keepRows } = retention ?? {}
         return {
           rules: rules.map((rule) => ({ ...rule, sources: [...rule.sources], types: [...rule.types] })),
-          holds: holds.map((hold) => ({ ...hold, sources: [...hold.sources], types: [...hold.types] })),
+          holds: holds.map(({ subjects, ...hold }) => ({
+            ...hold,
+            sources: [...hold.sources],
+            types: [...hold.types],
+            ...(subjects && { subjects: [...subjects] }),
+          })),
           ...(decision !== undefined && { decision }),
           ...(keepRows && { keepRows }),
           entries: state.entries,

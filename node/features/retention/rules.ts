@@ -5,7 +5,7 @@
 import { FormatError } from '../../../src/errors.ts'
 import { array, count, fields, type Json, type JsonObject, text, texts } from '../../../src/json.ts'
 import type { Claim } from '../../../src/ledger/event.ts'
-import { maySpeak } from '../../../src/ledger/pattern.ts'
+import { matches, maySpeak } from '../../../src/ledger/pattern.ts'
 import { ATTRIBUTE_BYTES_MAX } from '../../../src/limits.ts'
 import { byPrecedence, type FinalDecision, kindOf } from '../../api/decisions.ts'
 
@@ -31,6 +31,8 @@ export interface Rule extends Patterns {
 export interface Hold extends Patterns {
   readonly name: string
   readonly reason: string
+  /** Patterns; absent for all subjects. */
+  readonly subjects?: readonly string[]
 }
 
 export interface Retention {
@@ -100,8 +102,24 @@ export function rulesFromJson(value: Json | undefined): Rule[] {
 }
 
 function holdFromJson(name: string, value: Json | undefined): Hold {
-  const { reason, ...patterns } = fields(value, 'The hold', ['sources', 'types', 'reason'])
-  return { name, reason: text(reason, '"reason"', REASON_BYTES_MAX), ...patternsFrom(patterns) }
+  const { reason, subjects, ...patterns } = fields(
+    value,
+    'The hold',
+    ['sources', 'types', 'reason'],
+    ['subjects'],
+  )
+  return {
+    name,
+    reason: text(reason, '"reason"', REASON_BYTES_MAX),
+    ...patternsFrom(patterns),
+    ...(subjects !== undefined && {
+      subjects: texts(subjects, '"subjects"', 1, PATTERNS_MAX, ATTRIBUTE_BYTES_MAX),
+    }),
+  }
+}
+
+function isHeldBy(hold: Hold, claim: Claim): boolean {
+  return maySpeak(hold, claim) && (hold.subjects?.some((pattern) => matches(pattern, claim.subject)) ?? true)
 }
 
 function patternsFrom({ sources, types }: JsonObject): Patterns {
@@ -118,7 +136,7 @@ function patternsFrom({ sources, types }: JsonObject): Patterns {
 export function daysToKeep({ rules, holds }: Retention, claims: readonly Claim[]): number {
   const days = claims.map((claim) => {
     const isOwn = claim.type.startsWith(OWN) && !claim.type.startsWith(QUANTUM)
-    if (isOwn || holds.some((hold) => maySpeak(hold, claim))) return Number.POSITIVE_INFINITY
+    if (isOwn || holds.some((hold) => isHeldBy(hold, claim))) return Number.POSITIVE_INFINITY
     const covering = rules.filter((rule) => maySpeak(rule, claim))
     return covering.length === 0 ? Number.POSITIVE_INFINITY : Math.max(...covering.map((rule) => rule.days))
   })

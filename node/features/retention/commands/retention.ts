@@ -3,7 +3,7 @@
 import type { Command } from 'commander'
 import { type Json, object } from '../../../../src/json.ts'
 import type { Membership } from '../../../../src/ledger/membership.ts'
-import { EPOCH_RULES } from '../../../../src/ledger/rules.ts'
+import { EPOCH_RULES, GROUP_RULES } from '../../../../src/ledger/rules.ts'
 import {
   type Checks,
   type DecisionOptions,
@@ -80,7 +80,7 @@ export function addRetentionCommand(program: Command): void {
         ? rulesFromJson([{ sources: [...source], types: [...type], days: days! }])
         : inFile(file, () => rulesFromJson(given))
     return {
-      ...(keepRows && { checkMembers: checkHasEpochs }),
+      ...(keepRows && { checkMembers: needsRules('--keep-rows', EPOCH_RULES) }),
       decision: {
         type: DECISION_TYPES.rules,
         subject: 'retention',
@@ -97,14 +97,17 @@ export function addRetentionCommand(program: Command): void {
     .argument('<name>', 'name of the hold, such as a case number')
     .description('place a hold that exempts events from pruning')
     .requiredOption('--reason <text>', 'reason, visible to every reader of the ledger')
-  addDecision(withPatterns(hold), async (name, { source, type, reason }) => {
+    .option('--subject <pattern...>', 'only events about these subjects; * matches any text')
+  addDecision(withPatterns(hold), async (name, { source, type, subject, reason }) => {
+    const patterns = { sources: [...source], types: [...type], ...(subject && { subjects: [...subject] }) }
     return {
       decision: {
         type: DECISION_TYPES.hold,
         subject: name!,
-        data: { sources: [...source], types: [...type], reason: reason! },
+        data: { ...patterns, reason: reason! },
       },
-      explanation: `The nodes keep these events until the hold "${name}" is released:\n\n${patternsText({ sources: source, types: type })}`,
+      explanation: `The nodes keep these events until the hold "${name}" is released:\n\n${patternsText(patterns)}`,
+      ...(subject && { checkMembers: needsRules('--subject', GROUP_RULES) }),
     }
   })
   const release = retention
@@ -129,10 +132,12 @@ export function addRetentionCommand(program: Command): void {
 }
 
 /** Nodes of earlier releases could not read the decision, and would stop pruning. */
-function checkHasEpochs({ rules }: Membership): void {
-  if (rules >= EPOCH_RULES) return
-  const message = `--keep-rows needs protocol version ${EPOCH_RULES}. Activate it with "qat ledger member rules".`
-  throw new OperationError('refused', message)
+function needsRules(option: string, version: number): (members: Membership) => void {
+  return ({ rules }) => {
+    if (rules >= version) return
+    const message = `${option} needs protocol version ${version}. Activate it with "qat ledger member rules".`
+    throw new OperationError('refused', message)
+  }
 }
 
 function rowsText(keepRows: boolean | undefined): string {
@@ -148,7 +153,12 @@ function withPatterns(command: Command): Command {
 }
 
 type Given = DecisionOptions &
-  Patterns & { readonly days?: number; readonly reason?: string; readonly keepRows?: true }
+  Patterns & {
+    readonly days?: number
+    readonly reason?: string
+    readonly subject?: readonly string[]
+    readonly keepRows?: true
+  }
 
 interface Planned {
   readonly decision: { readonly type: string; readonly subject: string; readonly data: Record<string, Json> }
