@@ -699,6 +699,8 @@ export interface Methods {
       readonly reach?: string
       /** If false, repeat the call */
       readonly closed: boolean
+      /** Pass it when you repeat the call, so that later blocks need not be covered */
+      readonly until?: string
       /** Time until a request can end the epoch */
       readonly waitMs?: number
     }
@@ -728,6 +730,7 @@ export interface Methods {
         readonly reason: string
         readonly sources: string[]
         readonly types: string[]
+        readonly subjects?: string[]
       }[]
       /** Index of the entry that set the retention policy */
       readonly decision?: number

@@ -110,10 +110,12 @@ export async function closeEpoch(
   until: number | undefined,
   onWait: (waitMs: number) => Promise<void>,
 ): Promise<number | undefined> {
-  const asked = { ...(until !== undefined && { until: formatInstant(until) }), timeoutMs: CLOSE_WAIT_MS }
-  for (;;) {
-    const { isActive, reach, waitMs } = readReply(await call('epoch.close', asked), closingOf)
+  for (let end = until; ; ) {
+    const asked = { ...(end !== undefined && { until: formatInstant(end) }), timeoutMs: CLOSE_WAIT_MS }
+    const { isActive, reach, waitMs, present } = readReply(await call('epoch.close', asked), closingOf)
     if (!isActive || reach !== undefined) return reach
+    // While epochs are rationed, only a call without an end may settle for an earlier one.
+    end = until ?? (waitMs > CLOSE_WAIT_MS ? undefined : (end ?? present))
     await onWait(waitMs)
   }
 }
@@ -131,11 +133,17 @@ export function epochDeadline(endMs: number): (waitMs: number) => boolean {
   }
 }
 
-function closingOf(value: Json): { isActive: boolean; reach: number | undefined; waitMs: number } {
-  const { active, closed, reach, waitMs } = object(value, 'The response')
+function closingOf(value: Json): {
+  isActive: boolean
+  reach: number | undefined
+  waitMs: number
+  present: number | undefined
+} {
+  const { active, closed, reach, waitMs, until } = object(value, 'The response')
   return {
     isActive: active === true,
     reach: active === true && closed === true ? instant(reach, '"reach"') : undefined,
     waitMs: waitMs === undefined ? 0 : count(waitMs, '"waitMs"'),
+    present: until === undefined ? undefined : instant(until, '"until"'),
   }
 }

@@ -3,7 +3,7 @@ import { deepEqual, equal, match, ok, rejects } from 'node:assert/strict'
 import { readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { EntryView } from '../../node/api/results.ts'
-import { fetchEpochs } from '../../node/client/complete-epochs.ts'
+import { closeEpoch, fetchEpochs } from '../../node/client/complete-epochs.ts'
 import { fromBase64 } from '../../src/bytes.ts'
 import { EPOCH_REQUEST_TYPE } from '../../src/ledger/epoch.ts'
 import { decodeEpochPayload, EPOCH_EVENT_TYPE, EPOCH_SOURCE } from '../../src/ledger/epoch-record.ts'
@@ -81,6 +81,17 @@ describe('the epochs of a new ledger', function () {
     const { closed, waitMs } = await cluster.call('delta', 'epoch.close', { until: future, timeoutMs: 0 })
     ok(closed === false && waitMs > 3_000_000, `${waitMs}`)
     equal(await requests(), before)
+  })
+
+  it('end once for a client whose calls time out before the leaf is final', async () => {
+    const requests = async () =>
+      (await cluster.call('alpha', 'entry.query', { type: EPOCH_REQUEST_TYPE })).entries.length
+    const { id } = await log({ subject: 'late' })
+    const before = await requests()
+    const hasty = (method, params) => cluster.call('alpha', method, { ...params, timeoutMs: 20 })
+    const end = await closeEpoch(hasty, undefined, async () => ok((await requests()) <= before + 1))
+    ok(end > Date.parse((await cluster.call('alpha', 'entry.get', { id })).time))
+    equal(await requests(), before + 1)
   })
 
   it('take neither a request nor a leaf from a client', async () => {

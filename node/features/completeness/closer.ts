@@ -19,6 +19,7 @@ export interface Closed {
   readonly closed: boolean
   readonly reach?: string
   readonly waitMs?: number
+  readonly until?: string
 }
 
 type Covers = (record: EpochRecord) => boolean
@@ -38,6 +39,18 @@ export class Closer {
 
   /** Waits until final epochs cover the time before `until`, or without it all that this node has applied. */
   async close(until: number | undefined, timeoutMs: number): Promise<Closed> {
+    const { reader, sources } = this.#ports
+    const { height } = reader.view().status
+    const found = await this.#close(until, timeoutMs)
+    if (until !== undefined || !found.active || found.closed || found.waitMs !== undefined) return found
+    // An observer may lack blocks that its source has.
+    if (sources.length > 0) return found
+    // The next call would otherwise also want this call's request covered, and so end one epoch after another.
+    const { time } = await reader.block(height, () => {})
+    return { ...found, until: formatInstant(instant(time, 'The time of a block') + 1) }
+  }
+
+  async #close(until: number | undefined, timeoutMs: number): Promise<Closed> {
     const { epochs, reader, clock, sources } = this.#ports
     if (!epochs.leaves.isActive) return { active: false, closed: false }
     const { size, finalSize } = reader.view().status

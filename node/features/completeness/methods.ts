@@ -97,6 +97,7 @@ export function completenessMethods({ prover, closer, rows }: Completeness): rea
       result: Type.Object({
         ...extent,
         closed: Type.Boolean({ description: 'If false, repeat the call' }),
+        until: Optional(time('Pass it when you repeat the call, so that later blocks need not be covered')),
         waitMs: Optional(Type.Integer({ minimum: 0, description: 'Time until a request can end the epoch' })),
       }),
       needs: 'read-all',

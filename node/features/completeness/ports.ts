@@ -6,6 +6,6 @@ export const NAME = 'completeness'
 
 export interface Ports
   extends Pick<Kernel, 'name' | 'ledger' | 'clock' | 'logger' | 'outbox' | 'epochs' | 'askPeer' | 'sources'> {
-  readonly reader: Pick<Kernel['reader'], 'view' | 'query'>
+  readonly reader: Pick<Kernel['reader'], 'view' | 'query' | 'block'>
   readonly directory: Directory
 }
