@@ -144,7 +144,9 @@ describe('sealed fields', function () {
   })
 
   it('are sealed for a new ledger with the name and the address of an earlier one', async () => {
-    const files = (await readdir(path('spool/readers'))).map((name) => path('spool/readers', name))
+    const files = (await readdir(path('spool/readers')))
+      .filter((name) => name.endsWith('.json'))
+      .map((name) => path('spool/readers', name))
     const keep = async (more: JsonObject) => {
       for (const file of files) {
         const kept = JSON.parse(await readFile(file, 'utf8')) as JsonObject
@@ -242,7 +244,7 @@ describe('sealed fields', function () {
     const nameless = JSON.stringify({ email: 'rule-4@example.org' })
     const refused = await on('alpha', 'log', ...args, '--source', '/shop', '--event', 'x', '--data', nameless)
     assert.equal(refused.code, 2)
-    assert.match(refused.stderr, /Nothing was recorded: .*\/customer in its data does not name the person/)
+    assert.match(refused.stderr, /Nothing was recorded.* data.customer does not name the person/)
     assert.deepEqual(await filesWith(path('spool'), 'rule-4@example.org'), [])
   })
 
