@@ -14,6 +14,8 @@ export const ANSWER_BYTES_MAX = 4_194_304
 const QUESTION_BYTES_MAX = 59_000
 /** A holder that is slower counts as absent. */
 const ANSWER_MS = 5_000
+/** For questions that make it write. A sender that gives up makes new keys, which only adds to the load. */
+const WRITE_MS = 20_000
 /** How long a majority waits for the other holders, if their answers are wanted. */
 const OTHERS_MS = 1_000
 /** Questions about lists at a time. Nodes have other questions for each other, too. */
@@ -77,7 +79,11 @@ export class Holders {
     return (await this.all()).filter((holder) => holder !== this.#kernel.name)
   }
 
-  async ask(holder: string, question: Question, timeoutMs = ANSWER_MS): Promise<JsonObject> {
+  async ask(
+    holder: string,
+    question: Question,
+    timeoutMs = 'keep' in question || 'people' in question ? WRITE_MS : ANSWER_MS,
+  ): Promise<JsonObject> {
     if (holder === this.#kernel.name) return this.#answer({ ...question })
     const answer = await this.#kernel.askPeer(holder, FEATURE, utf8(JSON.stringify(question)), timeoutMs)
     return object(parseJson(answer, ANSWER_BYTES_MAX), 'The response')
