@@ -40,6 +40,7 @@ describe('pseudonyms', function () {
     await writeFile(path('rules.json'), JSON.stringify(RULES))
     await changeSettings(cluster.folder('delta'), { vault: { rules: RULES } })
     await Promise.all(cluster.names.map(cluster.start))
+    await cluster.settled()
     await succeed('privacy', 'vault', 'keygen', '--out', path('reader.key'), '--public', path('reader.jwk'))
     await succeed(
       'privacy',
