@@ -90,7 +90,7 @@ describe('the epochs of a new ledger', function () {
     const before = await requests()
     const hasty = (method, params) => cluster.call('alpha', method, { ...params, timeoutMs: 20 })
     const end = await closeEpoch(hasty, undefined, async () => ok((await requests()) <= before + 1))
-    ok(end > Date.parse((await cluster.call('alpha', 'entry.get', { id })).time))
+    ok(end > Date.parse((await cluster.call('alpha', 'entry.get', { id })).recorded))
     equal(await requests(), before + 1)
   })
 

@@ -57,8 +57,8 @@ export const GROUPS: readonly Mutant[] = [
   {
     why: 'forgets a pending group at a restart',
     file: 'node/ledger/intake/pending-entries.ts',
-    find: 'const entry = decodePending(bytes)',
-    replace: 'const entry = decodePending(bytes)\n      if (entry.leaves) continue',
+    find: '.map((bytes) => decodePending(bytes))',
+    replace: '.map((bytes) => decodePending(bytes)).filter(({ leaves }) => !leaves)',
     flags: HONEST,
   },
 ]
