@@ -267,11 +267,14 @@ describe('sources with rules for encryption', function () {
     for (const [name, send] of Object.entries(WAYS)) {
       await send(record('used'))
       await send(OTHER_VALUE)
-      const renamed = async () => (await recorded(name)).find(({ id }) => id.startsWith('used/'))
+      const used = async () => (await recorded(name)).filter(({ id }) => id.startsWith('used'))
       if (name === 'dmz') await until(() => /event-conflict.*qat agent spool status/.test(logged))
       else {
-        await until(async () => (await renamed()) !== undefined)
-        match(await open(await renamed()), /cured/)
+        await until(async () => (await used()).length === 2)
+        // Either line of a log may get the id.
+        const [one, other] = await used()
+        const values = `${await open(one)}${await open(other)}`.match(new RegExp(`${DIAGNOSIS}[^"]*`, 'g'))
+        deepEqual(values?.sort(), [DIAGNOSIS, `${DIAGNOSIS}, cured`])
       }
     }
   })
