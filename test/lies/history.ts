@@ -173,6 +173,11 @@ async function firstBundle(ledger: Ledger): Promise<void> {
   words.SEALED = await seal(ledger, 'anna')
   await seal(ledger, 'ben')
   await seal(ledger, 'carl')
+  await writeFile(ledger.path('SEAL_RULES'), JSON.stringify([{ dataSubject: '/customer', pseudonym: true }]))
+  for (const person of ['dora', 'emil'])
+    await ledger.succeed(
+      `${LOG} --source /shop --type order --subject o --data {"customer":"${person}"} --seal-rules SEAL_RULES`,
+    )
   // Subjects of their own would make the reports and the coverage of gates long.
   const missing = TILE_WIDTH - (await ledger.settled())
   await Promise.all(Array.from({ length: missing }, () => signed(ledger, 'filler', 'filler')))

@@ -40,6 +40,10 @@ export const READING_CASES: readonly Case[] = [
   },
   { ...prove('--complete --source /pay --from EARLY', /(?:"index".*){2}/), writes: true, mayBeOld: true },
   {
+    ...prove('--complete --data-subject dora --reader-key READER_KEY --from EARLY --to LATE', /"index"/),
+    writes: true,
+  },
+  {
     line: 'privacy open SEALED --reader-key READER_KEY',
     ...{ honest: [0, /"value":"anna"/], result: members('pointer', 'value', 'erased') },
     // A node can always keep a key back. It must not pass that off as an erasure.

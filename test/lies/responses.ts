@@ -292,6 +292,9 @@ export const EDITS: Readonly<Record<string, Edits>> = {
     })),
   },
   'vault.progress': { 'swaps the nodes': edit(({ done, pending }) => ({ done: pending!, pending: done! })) },
+  'vault.pseudonyms': {
+    "has another person's salts": swap(() => ({ params: { subject: 'emil' } })),
+  },
   'vault.rules': {
     'claims that there are none': claim(() => ({ result: {} })),
     'names another entry': edit((rules, { other }) => ({ ...rules, id: other.id })),
