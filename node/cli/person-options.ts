@@ -3,10 +3,12 @@ import { type Command, Option } from 'commander'
 import type { ReaderKey } from '../../src/crypto/sealing-suite.ts'
 import type { JsonObject } from '../../src/json.ts'
 import { type Disclosure, sealedFields } from '../../src/ledger/sealed.ts'
+import { batchingSend } from '../client/batching-send.ts'
 import { openFields } from '../client/open-fields.ts'
 import { pseudonymsOf } from '../client/pseudonyms.ts'
 import type { Target } from '../client/rpc.ts'
 import { readReaderKey } from '../crypto/reader-key.ts'
+import { httpRequest } from '../platform/http-request.ts'
 import { OperationError } from '../platform/operation-error.ts'
 import { counted, printable } from '../platform/text.ts'
 import { printWarning } from './output.ts'
@@ -27,6 +29,11 @@ export function addPersonOptions(command: Command, description: string): Command
   return command
     .addOption(new Option('--data-subject <id>', description).conflicts('subject'))
     .option('--reader-key <file>', 'with --data-subject: private key of a reader of encrypted fields')
+}
+
+/** A person's list takes several calls for each event, which then share requests. */
+export function batchedForPerson<Options extends PersonOptions & Target>(options: Options): Options {
+  return options.dataSubject === undefined ? options : { ...options, send: batchingSend(httpRequest) }
 }
 
 /** Undefined without the options. Throws OperationError `not-found` if the person has no pseudonym. */

@@ -2,7 +2,7 @@
 import { mkdir, readdir, rename, rm, stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { zipSync } from 'fflate'
-import { utf8 } from '../../src/bytes.ts'
+import { equalBytes, utf8 } from '../../src/bytes.ts'
 import { BUNDLE_FILES } from '../../src/light/bundle.ts'
 import { type ProofFiles, pageDataOf } from '../../src/light/handed-proof.ts'
 import { type NodeCall, withPolicyHistory } from '../../src/light/policy-history.ts'
@@ -46,7 +46,8 @@ export async function writeProof(
       for (const [name, bytes] of Object.entries(files)) await writeDurably(join(draft, name), bytes)
     } else await writeDurably(draft, await fileOf(path, files, call))
     const verified = await check(draft, ids, files[BUNDLE_FILES.policy]!, onProven)
-    if (trusted) await check(draft, ids, trusted, undefined, renew)
+    if (trusted && !equalBytes(trusted, files[BUNDLE_FILES.policy]!))
+      await check(draft, ids, trusted, undefined, renew)
     await rename(draft, path)
     await syncFolder(parent)
     return verified

@@ -7,14 +7,14 @@ import { fromHex } from '../../src/bytes.ts'
 import { keyId } from '../../src/crypto/keys.ts'
 import type { SignatureSuite } from '../../src/crypto/suite.ts'
 import { isSendersFault } from '../../src/errors.ts'
-import { array, type Json, object } from '../../src/json.ts'
+import { array, formatInstant, type Json, object } from '../../src/json.ts'
 import { decodeBlock } from '../../src/ledger/block.ts'
 import { decodeEnvelope, envelopeFromJson } from '../../src/ledger/dsse.ts'
 import { WITH_EVENTS } from '../../src/ledger/payload-types.ts'
 import { hash } from '../../src/ledger/seal.ts'
 import { memberIn } from '../../src/light/block-leaves.ts'
 import { type LedgerSource, stepLightClient } from '../../src/light/client.ts'
-import { inParallel } from '../../src/light/collect-proof-set.ts'
+import { eventProof, inParallel, sparseAmong } from '../../src/light/collect-proof-set.ts'
 import { policySequence } from '../../src/light/next-policy.ts'
 import { unfitFor } from '../../src/light/verify.ts'
 import { HASH_BYTES, PROOF_HASHES_MAX } from '../../src/limits.ts'
@@ -71,7 +71,10 @@ export class CertifiedEntries {
     try {
       const tree = await this.#treeWith(views)
       const covered = views.filter((view) => isCovered(view, tree))
-      await inParallel([...groupBy(covered, ({ height }) => height)], ([height, entries]) =>
+      const sparse = sparseAmong(covered)
+      await inParallel([...sparse], (view) => this.#verifyAlone(view, tree))
+      const rest = covered.filter((view) => !sparse.has(view))
+      await inParallel([...groupBy(rest, ({ height }) => height)], ([height, entries]) =>
         this.#verifyBlock(height, entries, tree),
       )
       for (const view of covered) await this.#verifySubmitter(view, tree)
@@ -143,6 +146,18 @@ export class CertifiedEntries {
         )
       agree(`Entry ${view.id}`, { recorded: block.time }, view)
     }
+  }
+
+  async #verifyAlone(view: EntryView, tree: Checkpoint): Promise<void> {
+    const { seal: placed } = await eventProof((method, params) => this.#call(method, params), view.id)
+    const { firstIndex, height, time } = placed.seal
+    await Promise.all([
+      this.#verifyLeaf(fromHex(view.id, HASH_BYTES), view.index!, tree),
+      this.#verifyLeaf(leafHash(placed.leaf), placed.index, tree),
+    ])
+    if (view.index! < firstIndex || view.index! >= placed.index)
+      throw new WrongAnswer(`It proves entry ${view.id} with the seal of another block.`)
+    agree(`Entry ${view.id}`, { height, recorded: formatInstant(time) }, view)
   }
 
   async #verifyLeaf(leaf: Uint8Array, index: number, { size, root }: Checkpoint): Promise<void> {

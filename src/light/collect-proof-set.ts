@@ -5,16 +5,20 @@
 import { utf8 } from '../bytes.ts'
 import { FormatError } from '../errors.ts'
 import { array, count, type Json, type JsonObject, object } from '../json.ts'
-import { encodeEnvelope, envelopeFromJson } from '../ledger/dsse.ts'
+import { encodeEnvelope, envelopeFromJson, groupPlaceOf } from '../ledger/dsse.ts'
 import { SUBMITTED } from '../ledger/payload-types.ts'
 import { hash } from '../ledger/seal.ts'
 import { BLOCK_ENTRIES_MAX, PROOF_HASHES_MAX, PROOF_SET_LEAVES_MAX } from '../limits.ts'
+import { pathBefore } from '../merkle/multi-proof.ts'
+import { parseTlogProof } from '../notes/tlog-proof.ts'
 import { eventPathsIn, groupsAmong, type ShownGroup } from './event-paths.ts'
 import { encodeProofSet } from './proof-set.ts'
-import { decodeRecords, type PlacedLeaf } from './records.ts'
+import { decodeRecords, type EventRecords, type PlacedLeaf, readEventRecords } from './records.ts'
 
 /** Requests in flight. More would delay other clients of the node. */
 const AT_ONCE = 8
+/** The proof of one entry costs about as much as this many leaves of a block. */
+const LEAVES_PER_PROOF = 16
 
 /** An entry as `entry.get` returns it. */
 export interface FinalEntry {
@@ -58,9 +62,25 @@ export async function collectProofSet(
   const add = ({ index, leaf }: IndexedLeaf) => leaves.set(index, leaf)
   for (const record of records) add(record)
 
-  const heights = new Map(entries.map(({ index, height }) => [index, height]))
-  const blocks = new Map(entries.map(({ height }): [number, ShownGroup[]] => [height, []]))
-  const groups = groupsAmong(entries.map(({ index }) => [index, leaves.get(index)!]))
+  const eventPaths: [number, readonly Uint8Array[]][] = []
+  const paths = new Map<number, Uint8Array[]>()
+  const pathOf = async (index: number) => readHashes(await call('proof.inclusion', { index, size }))
+  const sparse = sparseAmong(entries)
+  await inParallel([...sparse], async ({ id, index }) => {
+    const { path, group, seal, submitter } = await eventProof(call, id)
+    for (const record of [group, seal, submitter]) add(record)
+    checkLeafCount(leaves.size)
+    eventPaths.push([index, group.eventPath])
+    const later = { index: seal.index, path: await pathOf(seal.index) }
+    paths.set(later.index, later.path)
+    for (const leaf of [{ index, path }, group]) paths.set(leaf.index, pathBefore(size, leaf, later))
+    onProgress(eventPaths.length / entries.length)
+  })
+
+  const rest = entries.filter((entry) => !sparse.has(entry))
+  const heights = new Map(rest.map(({ index, height }) => [index, height]))
+  const blocks = new Map(rest.map(({ height }): [number, ShownGroup[]] => [height, []]))
+  const groups = groupsAmong(rest.map(({ index }) => [index, leaves.get(index)!]))
   for (const group of groups) blocks.get(heights.get(group.events[0]!)!)!.push(group)
   const further = [0, ...groups.map(({ signature }) => signature)].filter((index) => !leaves.has(index))
   checkLeafCount(leaves.size + further.length)
@@ -68,7 +88,6 @@ export async function collectProofSet(
     const { entry } = object(await call('entry.get', { index }), 'The entry')
     add({ index, leaf: encodeEnvelope(envelopeFromJson(entry)) })
   })
-  const eventPaths: [number, Uint8Array[]][] = []
   await inParallel([...blocks], async ([height, inBlock]) => {
     const block = await call('block.get', { height })
     add(sealOf(block))
@@ -80,24 +99,50 @@ export async function collectProofSet(
     if (submitter) add(submitter)
     return submitter?.index
   }
-  for (const ofKey of byKey(entries)) {
+  for (const ofKey of byKey(rest)) {
     const [first, last] = await Promise.all([recordOf(ofKey[0]!), recordOf(ofKey.at(-1)!)])
     // The record of a key may have changed in between. Then every entry needs a request for its own.
     if (first !== last) await inParallel(ofKey.slice(1, -1), recordOf)
   }
   checkLeafCount(leaves.size)
-  const placed: PlacedLeaf[] = []
-  await inParallel([...leaves], async ([index, leaf]) => {
-    const path = readHashes(await call('proof.inclusion', { index, size }))
-    placed.push({ index, leaf, path })
-    onProgress(placed.length / leaves.size)
+  const open = [...leaves.keys()].filter((index) => !paths.has(index))
+  const restShare = 1 - sparse.size / entries.length
+  await inParallel(open, async (index) => {
+    paths.set(index, await pathOf(index))
+    onProgress(1 - (restShare * (leaves.size - paths.size)) / open.length)
   })
+  const placed = [...leaves].map(([index, leaf]) => ({ index, leaf, path: paths.get(index)! }))
   return encodeProofSet(
     note,
     entries.map(({ index }) => index),
     placed,
     new Map(eventPaths),
   )
+}
+
+/**
+ * The event leaves that are a small part of their blocks, as one person's are. Their own proofs cost less than `block.get`, for
+ * which the node reads up to megabytes. A block is at least as large as each of its groups.
+ */
+export function sparseAmong<Entry extends { readonly height?: number; readonly entry: JsonObject }>(
+  entries: readonly Entry[],
+): Set<Entry> {
+  const counts = new Map<number | undefined, number>()
+  for (const { height } of entries) counts.set(height, (counts.get(height) ?? 0) + 1)
+  const isSparse = ({ height, entry }: Entry): boolean =>
+    (groupPlaceOf(envelopeFromJson(entry))?.size ?? 0) >= LEAVES_PER_PROOF * counts.get(height)!
+  return new Set(entries.filter(isSparse))
+}
+
+/** The path and the records of an event leaf, in a tree that the node chooses. Verifies nothing. Throws FormatError. */
+export async function eventProof(
+  call: (method: 'entry.prove', params: { readonly id: string }) => Promise<Json>,
+  id: string,
+): Promise<EventRecords & Pick<PlacedLeaf, 'path'>> {
+  const { proof, records } = object(await call('entry.prove', { id }), 'The proof')
+  if (typeof proof !== 'string' || typeof records !== 'string')
+    throw new FormatError('bad-proof', 'The proof of an event lacks its path or its records.')
+  return { ...readEventRecords(records), path: parseTlogProof(proof).path }
 }
 
 /** The path in a response of `proof.inclusion` or `proof.consistency`. Throws FormatError. */

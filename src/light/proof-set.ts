@@ -24,10 +24,10 @@ import { parseTlogProof, printTlogProof } from '../notes/tlog-proof.ts'
 import type { Bundle, ChainedBundle } from './bundle.ts'
 import {
   decodeRecords,
-  encodeRecords,
   eventPathFromJson,
   leavesOfRecords,
   type PlacedLeaf,
+  printRecords,
 } from './records.ts'
 
 /** A set as read. Nothing in it is verified. */
@@ -203,7 +203,8 @@ export function* bundlesOf(
     yield {
       entry: leaf,
       proof: utf8(printTlogProof({ index, path, checkpoint: certificate })),
-      records: encodeRecords(records),
+      // Every verifier decodes them, which takes most of its time.
+      records: utf8(printRecords(records)),
       policy,
       ...(updates && { updates }),
       ...(moreUpdates && { moreUpdates }),

@@ -7,7 +7,7 @@ import { fromUtf8, toHex, utf8 } from '../bytes.ts'
 import { keyId } from '../crypto/keys.ts'
 import type { SignatureSuite } from '../crypto/suite.ts'
 import { FormatError, ProofError, RefusedError } from '../errors.ts'
-import { array, count, fields, type Json, parseCanonicalJson } from '../json.ts'
+import { array, count, fields, type Json, object, parseCanonicalJson, parseJson } from '../json.ts'
 import { checkPermission } from '../ledger/chain.ts'
 import { decodeChange } from '../ledger/change.ts'
 import { type Envelope, groupPlaceOf, respell } from '../ledger/dsse.ts'
@@ -72,7 +72,7 @@ export function encodeRecords(records: RecordLeaves): Uint8Array {
   return bytes
 }
 
-/** The text of `encodeRecords`, for leaves that are known to be right. Leaves are canonical JSON, so they go in as they are. */
+/** The text of `encodeRecords`, without its check. Leaves are canonical JSON, so they go in as they are. */
 export function printRecords({ genesis, group, seal, submitter }: RecordLeaves): string {
   const hashes = (path: readonly Uint8Array[]) => JSON.stringify(path.map(toHex))
   const print = ({ index, leaf, path }: PlacedLeaf, before = '') =>
@@ -101,6 +101,19 @@ export function decodeRecords(bytes: Uint8Array): Records {
   if (found.submitter === undefined) return records
   const submitter = placed(found.submitter, '"submitter"', [PAYLOAD_TYPES.member, PAYLOAD_TYPES.change])
   return { ...records, submitter: { ...submitter.placed, ...submitterIn(submitter.envelope) } }
+}
+
+export type EventRecords = Required<Pick<Records, 'group' | 'seal'> & Pick<RecordLeaves, 'submitter'>>
+
+/** A faster `decodeRecords` for an event leaf, for callers that only take the leaves out. Throws FormatError. */
+export function readEventRecords(text: string): EventRecords {
+  const found = object(parseJson(text, RECORDS_BYTES_MAX), 'The records')
+  const seal = placed(found.seal, '"seal"', [PAYLOAD_TYPES.seal])
+  return {
+    group: groupFromJson(found.group ?? null),
+    seal: { ...seal.placed, seal: decodeSeal(seal.envelope.payload) },
+    submitter: placed(found.submitter, '"submitter"', [PAYLOAD_TYPES.member, PAYLOAD_TYPES.change]).placed,
+  }
 }
 
 function groupFromJson(value: Json): NonNullable<Records['group']> {

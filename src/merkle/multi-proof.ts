@@ -35,6 +35,20 @@ export function joinPaths(size: number, leaves: readonly ProvenLeaf[]): Subtree[
 }
 
 /**
+ * The path of `leaf` for `joinPaths` together with a `later` leaf, without another request. Where the two paths meet, the hash
+ * may be outdated, but `joinPaths` drops that one. Throws FormatError.
+ * @param leaf with its path in any tree that contains `later`
+ * @param later with its path in the tree of `size` leaves
+ */
+export function pathBefore(size: number, leaf: ProvenLeaf, later: ProvenLeaf): Uint8Array[] {
+  if (leaf.index >= later.index || later.index >= size)
+    throw new FormatError('bad-proof', 'The leaves of a proof are out of order.', { index: leaf.index })
+  const ranges = siblings(leaf.index, size)
+  const own = 1 + ranges.findIndex(({ start, end }) => start <= later.index && later.index < end)
+  return [...leaf.path.slice(0, own), ...later.path.slice(later.path.length - (ranges.length - own))]
+}
+
+/**
  * The inclusion path of each leaf of `leafHashes` (by index) in the tree of `size` leaves. Throws FormatError bad-proof
  * unless `subtrees` are exactly those that the paths need. The paths prove nothing until they are verified against a
  * trusted root.

@@ -21,13 +21,14 @@ import type { BlockRange } from '../../client/proof-entries.ts'
 import { readProof } from '../../client/proof-input.ts'
 import { ask } from '../../client/rpc.ts'
 import { warningsIn } from '../../client/verify-proof.ts'
+import { useNativeCode } from '../../crypto/native.ts'
 import { opensslSuite } from '../../crypto/openssl.ts'
 import { OperationError } from '../../platform/operation-error.ts'
 import { factSheet } from '../../platform/text.ts'
 import { readCheckpointFile } from '../long-term-files.ts'
 import { rpcOption, timeoutOption, tokenOption } from '../options.ts'
 import { printJson, printStatus, printText, printWarning } from '../output.ts'
-import { addPersonOptions, type FoundPerson, findPerson } from '../person-options.ts'
+import { addPersonOptions, batchedForPerson, type FoundPerson, findPerson } from '../person-options.ts'
 import {
   checkPersonProof,
   discloseProof,
@@ -150,12 +151,13 @@ export function addProveCommand(program: Command): void {
     .addOption(timeoutOption(60))
     .addHelpText('after', EXAMPLES)
     .action(async (ids: string[], _options, command: Command) =>
-      prove(ids, command.optsWithGlobals<Options>()),
+      prove(ids, batchedForPerson(command.optsWithGlobals<Options>())),
     )
 }
 
 async function prove(spelled: readonly string[], options: Options): Promise<void> {
   const { out, policy: policyPath, timeStamp } = options
+  useNativeCode()
   await checkPersonProof(options)
   const person = await findPerson(options)
   const request = await requestOf(spelled, options, person)

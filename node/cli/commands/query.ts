@@ -24,6 +24,7 @@ import {
 import { endWithReader, printJson, printText } from '../output.ts'
 import {
   addPersonOptions,
+  batchedForPerson,
   type FoundPerson,
   findPerson,
   type PersonOptions,
@@ -99,9 +100,10 @@ export function addQueryCommand(program: Command): void {
     .addOption(linearizableOption())
     .addHelpText('after', EXAMPLES)
     .action(async (_options, command: Command) =>
-      query(command.optsWithGlobals<Options>(), command.getOptionValueSource('limit') !== 'default').catch(
-        explainOlderNode,
-      ),
+      query(
+        batchedForPerson(command.optsWithGlobals<Options>()),
+        command.getOptionValueSource('limit') !== 'default',
+      ).catch(explainOlderNode),
     )
 }
 
