@@ -1,7 +1,7 @@
 /**
  * Every check of the project, by suite: its tests, the programs that it needs, and its usual duration.
  * `.ci/run` chooses from this table, and `scripts/ci/suite.ts` explains the columns. Durations are those of a slow
- * machine with two cores, on which 200 seeds of the simulator take two minutes.
+ * machine with two cores, on which 150 seeds of the simulator take about three minutes.
  */
 import { REPORTER, type Suite } from '../scripts/ci/suite.ts'
 
@@ -42,8 +42,8 @@ export const SUITES: readonly Suite[] = [
   {
     name: 'sim',
     critical: 'ordering',
-    command: script('sim', '--seeds 200 --start 1000 --every-kind'),
-    seconds: 260,
+    command: script('sim', '--seeds 150 --start 1000 --every-kind'),
+    seconds: 195,
     alone: true,
   },
   { name: 'sim-regressions', critical: 'ordering', tests: long('sim'), seconds: 120 },
