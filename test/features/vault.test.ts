@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { pino } from 'pino'
 import type { EntryView } from '../../node/api/results.ts'
 import { readSealRules } from '../../node/client/seal-rules.ts'
+import { opensslSuite } from '../../node/crypto/openssl.ts'
 import { readerKeyFromSeed } from '../../node/crypto/reader-key.ts'
 import { sealing } from '../../node/crypto/sealing.ts'
 import { Decided } from '../../node/features/vault/decided.ts'
@@ -17,10 +18,12 @@ import { EventRecorder, type RecorderPorts } from '../../node/kernel/event-recor
 import type { Kernel, Kv } from '../../node/kernel/kernel.ts'
 import type { FeedItem } from '../../node/kernel/service.ts'
 import { createMeters } from '../../node/platform/metrics.ts'
+import type { CallContext } from '../../node/rpc/context.ts'
 import { toBase64, utf8 } from '../../src/bytes.ts'
 import { formatInstant, type JsonObject } from '../../src/json.ts'
 import { repeats } from '../../src/ledger/event.ts'
-import { keyRecordId, newFieldKey } from '../../src/ledger/key-record.ts'
+import { type KeyRecord, keyRecordId, keyRecordJson, newFieldKey } from '../../src/ledger/key-record.ts'
+import { memberToJson } from '../../src/ledger/member.ts'
 import { PAYLOAD_TYPES } from '../../src/ledger/payload-types.ts'
 import { pseudonymOf } from '../../src/ledger/pseudonym.ts'
 import { sealedFields } from '../../src/ledger/sealed.ts'
@@ -31,6 +34,7 @@ import {
   vaultRulesJson,
 } from '../../src/ledger/vault-decisions.ts'
 import { scratch } from '../cli/run-qat.ts'
+import { envelopeJson, signedEvent } from '../support/cluster.ts'
 import { assertNames } from '../support/documented-methods.ts'
 import { memoryKv } from '../support/memory-kv.ts'
 import { SourceHost } from '../support/source-host.ts'
@@ -43,6 +47,11 @@ const person = (subject: string, number = 1) => ({ subject, salt: `${number}`.re
 const ANNA = erasureId(person('anna'))
 const record = (subject: string, minute: number) =>
   newFieldKey(sealing, subject, formatInstant(T0 + 60_000 * minute), [GROUP]).record
+const salted = (subject: string, minute: number): KeyRecord => ({
+  ...record(subject, minute),
+  source: '/ward',
+  salt: '01'.repeat(32),
+})
 
 describe('the vault', () => {
   const { path } = scratch()
@@ -406,6 +415,22 @@ describe('the vault', () => {
     assert.deepEqual(await holders(), ['bob'])
     decide(vaultRulesJson({ readers: [GROUP], holders: ['dot'] }), 4)
     assert.deepEqual(await holders(), ['dot'])
+  })
+
+  it('takes no salt from a caller who only shows a signed entry', async () => {
+    const signer = await opensslSuite.signer('ML-DSA-44', new Uint8Array(32))
+    const gateway = { name: 'gateway-ada', team: 'a', key: signer.publicKey, sources: ['*'], types: ['*'] }
+    const membership = { sequence: 0, members: [memberToJson({ kind: 'submitter', ...gateway })] }
+    const kernel = { reader: { view: () => ({ membership }) } } as unknown as Kernel
+    const ada = vaults.get('ada')!
+    const method = vaultMethods(ada, {} as Decided, kernel).find(({ name }) => name === 'vault.keep')!
+    const keep = async (kept: KeyRecord) => {
+      const entry = envelopeJson(await signedEvent(signer, { data: { note: keyRecordId(kept) } }))
+      return method.handle({ keys: [keyRecordJson(kept)], entry }, { visitor: () => ({}) } as CallContext)
+    }
+    assert.deepEqual(await keep(record('anna', 1)), { erased: [] })
+    await assert.rejects(keep(salted('anna', 1)), { code: 'not-permitted' })
+    assert.deepEqual(await ada.saltsInUse('anna'), [])
   })
 
   it('documents its methods', () => {

@@ -115,6 +115,12 @@ export function vaultMethods(
           if (signed)
             return submitters.ofRequest({ method: 'vault.keep', ids: records.map(keyRecordId) }, signed)
           if (entry === undefined || isAllowed(context.visitor(), 'submit')) return holderOfToken(context)
+          // Anybody can show an entry, and a gateway signs what others have written.
+          if (records.some(({ salt }) => salt !== undefined))
+            throw new RefusedError(
+              'not-permitted',
+              'A key with a salt needs a token or "signed", not an entry.',
+            )
           const whole = events ? wholeGroup([...events, entry].map(entryFromJson)) : entryFromJson(entry)
           return submitters.ofEntry(whole, records.map(keyRecordId))
         }
