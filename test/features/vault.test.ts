@@ -397,6 +397,25 @@ describe('the vault', () => {
     assert.deepEqual(await kept(record('anna', 7)), { kept: true })
   })
 
+  it('fills no holder from one that has yet to see an erasure', async () => {
+    const [ada, bob, cai] = NODES.map((name) => vaults.get(name)!) as [Vault, Vault, Vault]
+    const ids = await ada.find(person('anna'))
+    // The key is made while the admins sign, so their decision does not name it.
+    away.add('cai')
+    await ada.keep([salted('anna', 3)])
+    away.clear()
+    await bob.close()
+    const behind = Object.assign(new Decided(kernelOf('bob')), {
+      lastErasureMs: async () => 0,
+      erasuresAfter: async () => [],
+    })
+    vaults.set('bob', new Vault(kernelOf('bob'), behind))
+    const decision = item(erase(ANNA, ids, 5))
+    for (const vault of [ada, cai]) await vault.onErasure(decision)
+    await cai.fill(new AbortController().signal)
+    assert.deepEqual(await ada.saltsInUse('anna'), [])
+  })
+
   it('asks the next holder if one answers with nonsense', async () => {
     const [ada, bob, dot] = ['ada', 'bob', 'dot'].map((name) => vaults.get(name)!) as [Vault, Vault, Vault]
     const kept = record('anna', 1)

@@ -34,7 +34,7 @@ type Question =
   | { readonly find: Json }
   | { readonly announced: string }
   | { readonly saltsOf: string }
-  | { readonly ids: string }
+  | { readonly ids: string; readonly erasedMs: number }
 
 export interface Answered<T> {
   readonly holder: string

@@ -258,8 +258,10 @@ export class Vault {
     for (const { id } of await this.#decided.erasures()) await this.#forgetIfDone(id)
     for (const holder of await this.#holders.others()) {
       for (let after = ''; !signal.aborted; ) {
+        // A holder that is behind still has erased keys, which this node may not recognize.
+        const erasedMs = await this.#decided.lastErasureMs()
         const ids = await this.#holders
-          .ask(holder, { ids: after })
+          .ask(holder, { ids: after, erasedMs })
           .then((answer) => idsFrom(answer.ids))
           .catch(() => [])
         for (const part of inParts(await store.lacking(ids), FETCHES_MAX))
