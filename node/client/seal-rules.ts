@@ -99,7 +99,7 @@ export function planFor(
 ): SealPlan | undefined {
   const rule = ruleFor(event, rules)
   if (!rule) return undefined
-  const { pointers, dataSubject } = fieldsFor(event, rule)
+  const { pointers, dataSubject, hasSeveral } = fieldsFor(event, rule)
   const { pseudonym } = rule
   if (pointers.length === 0) {
     const isDone = !pseudonym || (isPseudonym(event.subject) && sealedFields(event).length > 0)
@@ -107,9 +107,10 @@ export function planFor(
   }
   if (dataSubject !== undefined)
     return complete(event, { pointers, dataSubject, ...(pseudonym && { pseudonym }) })
-  const message =
-    `A rule encrypts fields of this event, but ${dotted(rule.dataSubject)} does not name the person. ` +
-    'Give the id there as a number or a line of text, or limit the rule by "source" and "type".'
+  const problem = hasSeveral
+    ? 'names several people. Send one event for each.'
+    : 'does not name the person. Give the id there as a number or a line of text, or limit the rule by "source" and "type".'
+  const message = `A rule encrypts fields of this event, but ${dotted(rule.dataSubject)} ${problem}`
   throw new OperationError('usage', message)
 }
 
@@ -159,10 +160,18 @@ export function planOfFields(event: JsonObject, named: readonly string[], dataSu
 export function fieldsFor(
   event: JsonObject,
   rule: SealRule,
-): { readonly pointers: readonly string[]; readonly dataSubject: string | undefined } {
+): {
+  readonly pointers: readonly string[]
+  readonly dataSubject: string | undefined
+  readonly hasSeveral: boolean
+} {
   const names = placesOf(event, rule.dataSubject)
   const [personAt = rule.dataSubject] = names
-  const dataSubject = nameOf(valueAt(event, personAt))
+  // The first person's list would disclose the others, and theirs would lack the event.
+  const listed = names.filter((pointer) => withoutIndexes(pointer) === withoutIndexes(personAt))
+  const people = new Set(listed.flatMap((pointer) => nameOf(valueAt(event, pointer)) ?? []))
+  const hasSeveral = rule.pseudonym === true && people.size > 1
+  const dataSubject = hasSeveral ? undefined : nameOf(valueAt(event, personAt))
   const values = rule.seal.flatMap((pointer) => {
     const places = placesOf(event, pointer)
     // A `name` in another place may be that of a product, so it counts only in an event about a person.
@@ -170,7 +179,7 @@ export function fieldsFor(
     return resemblingFields(event.data, pointer).filter((other) => other !== personAt)
   })
   const all = outermost(rule.pseudonym ? [...values, ...names] : values)
-  return { pointers: all.filter((pointer) => !isSealed(valueAt(event, pointer))), dataSubject }
+  return { pointers: all.filter((pointer) => !isSealed(valueAt(event, pointer))), dataSubject, hasSeveral }
 }
 
 /** With a pseudonym, other fields of the data that repeat a value are sealed, too. Any other copy is an error. */
@@ -187,6 +196,8 @@ export function withoutCopies(event: JsonObject, plan: SealPlan): SealPlan {
       : `Leave it out there${place === 'data' ? ', or encrypt it there, too' : ''}.`)
   throw new FormatError('bad-event', message, { place })
 }
+
+const withoutIndexes = (pointer: string): string => pointer.replace(/\/\d+(?=\/)/g, '')
 
 const dotted = (pointer: string): string => `data${pointer.replaceAll('/', '.')}`
 

@@ -63,6 +63,23 @@ describe('rules about what is sealed', () => {
       )
   })
 
+  it('give no pseudonym to an event that lists several people', () => {
+    const rule = { seal: ['data.rows.result'], dataSubject: 'data.rows.patient' }
+    const planOf = (second: string, pseudonym = true) =>
+      planFor(
+        event(
+          '//lab',
+          'data.read',
+          `{"rows":[{"patient":7,"result":"a"},{"patient":${second},"result":"b"}]}`,
+        ),
+        readSealRules([{ ...rule, pseudonym }]),
+      )
+    assert.throws(() => planOf('8'), /names several people/)
+    for (const same of ['7', '"7"', 'null']) assert.equal(planOf(same)?.dataSubject, '7')
+    // Earlier releases have accepted it.
+    assert.equal(planOf('8', false)?.dataSubject, '7')
+  })
+
   it('say which sources they can match', () => {
     for (const pattern of ['*', '//Shop/eu', '//sh*', '*/eu']) assert.ok(sealsSource(RULES, pattern), pattern)
     for (const pattern of ['//sh', '//web*']) assert.ok(!sealsSource(RULES, pattern), pattern)

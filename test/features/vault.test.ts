@@ -225,6 +225,7 @@ describe('the vault', () => {
     const cases: [JsonObject, JsonObject, RegExp, RegExp][] = [
       [{ client: patient, after }, { subject: patient }, /does not name the person/, /^unknown$/],
       [{}, { data: JSON.stringify({ patient, after }) }, /is text or base64/, /^unknown$/],
+      [{}, { data: [{ patient: 'otto' }, { patient, after }] }, /names several people/, /^unknown$/],
       [{ patient, after }, { id: `read-${patient}` }, /appears in "id"/, /^person:/],
       [{ patient, after }, { source: `/ward/${patient}` }, /appears in "source"/, /^person:/],
       [{ patient, after }, { partitionkey: patient }, /appears in "partitionkey"/, /^person:/],
