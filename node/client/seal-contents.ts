@@ -113,17 +113,16 @@ export async function withSealedFields<T extends Content>(
 
 type Planner = (event: JsonObject) => SealPlan | undefined
 
-/** What the user has given for this call comes before the rules. */
 async function planner({ seal = [], dataSubject, sealRules }: SealOptions): Promise<Planner> {
+  const rules = sealRules ? await readSealRulesFile(sealRules) : []
   if (seal.length > 0 && dataSubject !== undefined) {
     const pointers = seal.map(pointerOf)
-    return (event) => planOfFields(event, pointers, dataSubject)
+    return (event) => planOfFields(event, pointers, dataSubject, rules)
   }
-  if (seal.length > 0 || dataSubject !== undefined || sealRules === undefined) {
+  if (seal.length > 0 || dataSubject !== undefined || !sealRules) {
     const message = 'Give --seal and --data-subject together: what to encrypt, and whose data it is.'
     throw new OperationError('usage', message)
   }
-  const rules = await readSealRulesFile(sealRules)
   return (event) => planFor(event, rules)
 }
 

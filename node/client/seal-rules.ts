@@ -150,10 +150,24 @@ function isReportOfSource({ type, source, subject, data }: JsonObject): boolean 
   return String(type).endsWith('.unreadable') && names === ''
 }
 
-/** The plan for fields that the caller has named. It includes their other spellings. Throws FormatError. */
-export function planOfFields(event: JsonObject, named: readonly string[], dataSubject: string): SealPlan {
+/**
+ * The plan for fields that the caller has named, with their other spellings. They replace a rule, unless it gives a pseudonym.
+ * Throws a QatError.
+ */
+export function planOfFields(
+  event: JsonObject,
+  named: readonly string[],
+  dataSubject: string,
+  rules: readonly SealRule[] = [],
+): SealPlan {
   const pointers = outermost([...named, ...named.flatMap((pointer) => sameFields(event.data, pointer))])
-  return withoutCopies(event, { pointers, dataSubject })
+  const byRule = ruleFor(event, rules)?.pseudonym && planFor(event, rules, (_, plan) => plan)
+  if (!byRule) return withoutCopies(event, { pointers, dataSubject })
+  if (byRule.dataSubject === dataSubject)
+    return withoutCopies(event, { ...byRule, pointers: outermost([...byRule.pointers, ...pointers]) })
+  const message =
+    'A rule gives this event the pseudonym of another person than the data subject. Use the same id in both.'
+  throw new OperationError('usage', message)
 }
 
 /** The clear fields that a rule means. Clear text cannot be taken back, so what nearly matches counts, too. */

@@ -1,9 +1,12 @@
 /** Which values the rules of a machine seal. */
 import assert from 'node:assert/strict'
+import { writeFile } from 'node:fs/promises'
+import { withSealedFields } from '../../node/client/seal-contents.ts'
 import { planFor, planOfFields, readSealRules, sealsSource } from '../../node/client/seal-rules.ts'
 import { FormatError } from '../../src/errors.ts'
 import { parseExactJson } from '../../src/exact-json.ts'
 import type { JsonObject } from '../../src/json.ts'
+import { scratch } from './run-qat.ts'
 
 const RULES = readSealRules([
   { source: '//shop/returns', seal: ['data.reason'], dataSubject: 'data.customer.id' },
@@ -91,6 +94,25 @@ describe('rules about what is sealed', () => {
     for (const each of wrong) assert.throws(() => readSealRules(each), FormatError)
     assert.throws(() => readSealRules([{ ...rule, seal: ['subject'] }]), /Only values in the data/)
     assert.throws(() => readSealRules([{ ...rule, seal: ['/a~2'] }]), /not a JSON Pointer/)
+  })
+})
+
+describe('fields that a call names', () => {
+  const { path } = scratch()
+  const rule = { seal: ['data.after'], dataSubject: 'data.patient', pseudonym: true }
+  const given = event('//ward', 'data.updated', '{"patient":"MRN-7","after":"measles","note":"urgent"}')
+
+  it('add to a rule with a pseudonym, and replace any other', () => {
+    const planBy = (each: JsonObject) => planOfFields(given, ['/note'], 'MRN-7', readSealRules([each]))
+    const pointers = ['/after', '/patient', '/note']
+    assert.deepEqual(planBy(rule), { pointers, dataSubject: 'MRN-7', pseudonym: true })
+    assert.deepEqual(planBy({ ...rule, pseudonym: false }), { pointers: ['/note'], dataSubject: 'MRN-7' })
+  })
+
+  it('cannot belong to another person than the pseudonym', async () => {
+    const options = { seal: ['data.note'], dataSubject: 'MRN-8', sealRules: path('rules.json') }
+    await writeFile(options.sealRules, JSON.stringify([rule]))
+    await assert.rejects(withSealedFields([{ events: [given] }], options, {} as never), /another person/)
   })
 })
 
