@@ -403,7 +403,8 @@ describe('the vault', () => {
     const ids = await ada.find(person('anna'))
     // The key is made while the admins sign, so their decision does not name it.
     away.add('cai')
-    await ada.keep([salted('anna', 3)])
+    await ada.salts([{ subject: 'anna', source: '/ward' }])
+    assert.deepEqual(await ada.keep([salted('anna', 3)]), [])
     away.clear()
     await bob.close()
     const behind = Object.assign(new Decided(kernelOf('bob')), {
@@ -415,6 +416,20 @@ describe('the vault', () => {
     for (const vault of [ada, cai]) await vault.onErasure(decision)
     await cai.fill(new AbortController().signal)
     assert.deepEqual(await ada.saltsInUse('anna'), [])
+  })
+
+  it('refuses a late key with an erased salt, also at a holder that never had the salt', async () => {
+    const [ada, cai] = [vaults.get('ada')!, vaults.get('cai')!]
+    away.add('cai')
+    const before = await sealed(sealerOn('dot'), { patient: 'anna' })
+    const [salt] = await ada.salts([{ subject: 'anna', source: '/ward' }])
+    away.clear()
+    const decision = item(erase(ANNA, await ada.find(person('anna')), 5))
+    for (const name of NODES) await vaults.get(name)!.onErasure(decision)
+    const late = keyRecordJson({ ...salted('anna', 6), salt: salt! })
+    assert.deepEqual(await cai.answer({ keep: late }), { kept: false })
+    assert.deepEqual(await ada.saltsInUse('anna'), [])
+    assert.notEqual((await sealed(sealerOn('dot'), { patient: 'anna' })).event.subject, before.event.subject)
   })
 
   it('asks the next holder if one answers with nonsense', async () => {

@@ -61,6 +61,11 @@ interface Person {
 /** A holder's salt for a person in a source, and whether a record has it. */
 export type OfferedSalt = { readonly salt: string; readonly isUsed: boolean }
 
+interface Arrival {
+  readonly record: KeyRecord
+  readonly isFromSender: boolean
+}
+
 /** What one sync makes durable. */
 class Change {
   readonly writes: KvWrite[] = []
@@ -80,7 +85,7 @@ export class KeyStore {
   /** The last erasure since the store was opened. */
   #erasedMs = 0
   /** Records that wait for the next write. */
-  #waiting: { readonly records: KeyRecord[]; readonly kept: Promise<boolean[]> } | undefined
+  #waiting: { readonly arrivals: Arrival[]; readonly kept: Promise<boolean[]> } | undefined
 
   private constructor(kv: Kv, keys: SlotKeys) {
     this.#kv = kv
@@ -119,28 +124,32 @@ export class KeyStore {
   /**
    * Keeps a record. False if it is erased, or from before the erasure of its person: then nothing is kept. Concurrent calls
    * share one write.
+   * @param isFromSender A sender has just asked for its salt. If the person is unknown nevertheless, an erasure may have come
+   *   in between, of a salt that this holder never had.
    */
-  async keep(record: KeyRecord): Promise<boolean> {
+  async keep(record: KeyRecord, isFromSender = false): Promise<boolean> {
+    const arrival = { record, isFromSender }
     if (!this.#waiting) {
-      const records: KeyRecord[] = []
+      const arrivals: Arrival[] = []
       const kept = this.#writes.run(() => {
         this.#waiting = undefined
-        return this.#keep(records)
+        return this.#keep(arrivals)
       })
-      this.#waiting = { records, kept }
+      this.#waiting = { arrivals, kept }
     }
-    const { records, kept } = this.#waiting
-    const position = records.push(record) - 1
+    const { arrivals, kept } = this.#waiting
+    const position = arrivals.push(arrival) - 1
     try {
       return (await kept)[position]!
     } catch (error) {
       // The key may be that of another person.
       if (!(error instanceof CorruptKey)) throw error
-      return (await this.#writes.run(() => this.#keep([record])))[0]!
+      return (await this.#writes.run(() => this.#keep([arrival])))[0]!
     }
   }
 
-  async #keep(records: readonly KeyRecord[]): Promise<boolean[]> {
+  async #keep(arrivals: readonly Arrival[]): Promise<boolean[]> {
+    const records = arrivals.map(({ record }) => record)
     const ids = records.map((record) => fromHex(keyRecordId(record)))
     const erasureOf = ({ subject, salt }: KeyRecord) =>
       salt === undefined ? key('T', this.#hash('person', subject)) : retired(salt, subject)
@@ -149,7 +158,8 @@ export class KeyStore {
       this.#kv.hasMany(ids.map((id) => key('K', id))),
       this.#kv.getMany(records.map(erasureOf)),
     ])
-    const accepted = records.map(({ salt, time }, i) => {
+    const accepted = arrivals.map(({ record: { subject, salt, time }, isFromSender }, i) => {
+      if (isFromSender && salt !== undefined && this.#erasedMs > 0 && !this.#people.has(subject)) return false
       const erased = erasures[i]
       return !areNamed[i] && (!erased || (salt === undefined && Date.parse(time) > fromU64(erased)))
     })

@@ -181,7 +181,7 @@ export class Vault {
       return answerEach(keep, more, async (item) => {
         const record = readKeyRecord(item)
         if (record.salt === undefined) await this.#learnErasures(store, record)
-        return { kept: await store.keep(record) }
+        return { kept: await store.keep(record, true) }
       })
     if (readers !== undefined)
       return answerEach(readers, more, async (id) => {
