@@ -201,14 +201,16 @@ export function nameOf({ source, id }: JsonObject): string {
 }
 
 /** Each event is on a line of its own, so that it is not nested deeper than the ledger accepts. */
-function encode({ events, sender, isVerbatim, time }: Kept): Uint8Array {
-  return utf8([{ time, sender, isVerbatim }, ...events].map((line) => JSON.stringify(line)).join('\n'))
+function encode({ events, sender, isVerbatim, isMapped, time }: Kept): Uint8Array {
+  return utf8(
+    [{ time, sender, isVerbatim, isMapped }, ...events].map((line) => JSON.stringify(line)).join('\n'),
+  )
 }
 
 function decode(number: number, value: Uint8Array): Kept {
   const [about = ''] = fromUtf8(value).split('\n')
   return {
-    ...(JSON.parse(about) as Pick<Kept, 'time' | 'sender' | 'isVerbatim'>),
+    ...(JSON.parse(about) as Pick<Kept, 'time' | 'sender' | 'isVerbatim' | 'isMapped'>),
     events: eventsIn(value),
     number,
     bytes: value.length,

@@ -16,12 +16,12 @@ import type { Received } from './receive.ts'
  */
 export async function isRepeated(
   error: unknown,
-  { sender, isVerbatim }: Pick<Received, 'sender' | 'isVerbatim'>,
+  received: Omit<Received, 'events'>,
   reader: Pick<Reader, 'entry'>,
   event?: JsonObject,
 ): Promise<boolean | undefined> {
   // Nothing but the sender makes these events differ.
-  if (isVerbatim) return false
+  if (received.isVerbatim) return false
   if (!(error instanceof QatError) || error.code !== 'event-conflict') return false
   if (typeof error.facts.id !== 'string') return false
   const found = await reader.entry({ id: error.facts.id }).catch(() => undefined)
@@ -30,18 +30,22 @@ export async function isRepeated(
   const record = textAt(event, 'data.sha256')
   return eventsIn(found).some(
     (each) =>
-      hasSameBody(event, sender.claims, each.authclaims) ||
+      hasSameBody(event, received, each.authclaims) ||
       (record !== undefined && textAt(each, 'data.sha256') === record),
   )
 }
 
 /** For two events with one id. Where the claims have no digest, only an id that was derived from one can tell. */
-function hasSameBody(event: JsonObject | undefined, claims: unknown, otherClaims: unknown): boolean {
-  const digest = digestIn(claims)
+function hasSameBody(
+  event: JsonObject | undefined,
+  { sender, isMapped }: Pick<Received, 'sender' | 'isMapped'>,
+  otherClaims: unknown,
+): boolean {
+  const digest = digestIn(sender.claims)
   if (digest !== undefined) return digest === digestIn(otherClaims)
-  return (
-    event !== undefined && (hasKeyedId(event) || /^(?:[0-9a-f]{64}|[0-9a-f]{32}-\d+$)/.test(String(event.id)))
-  )
+  if (event === undefined) return false
+  // A mapping derives no ids of these forms, so there they are the sender's own.
+  return hasKeyedId(event) || (!isMapped && /^(?:[0-9a-f]{64}|[0-9a-f]{32}-\d+$)/.test(String(event.id)))
 }
 
 /**
@@ -49,7 +53,7 @@ function hasSameBody(event: JsonObject | undefined, claims: unknown, otherClaims
  * ledger would record the earlier one alone. So an equal one need not wait as well, and another one is refused.
  */
 export function compareWaiting(
-  { events, sender, isVerbatim }: Received,
+  { events, ...received }: Received,
   inbox: Pick<Inbox, 'with'>,
 ): EventVerdict[] {
   const here = new Map<string, JsonObject>()
@@ -62,7 +66,7 @@ export function compareWaiting(
   return events.map((event) => {
     const name = nameOf(event)
     const kept = inbox.with(name)
-    if (kept && !isVerbatim && hasSameBody(event, sender.claims, kept.sender.claims))
+    if (kept && !received.isVerbatim && hasSameBody(event, received, kept.sender.claims))
       return { duplicate: true }
     const earlier = here.get(name) ?? (kept && eventIn(kept, name))
     here.set(name, earlier ?? event)

@@ -290,6 +290,31 @@ describe('a node that takes webhooks', () => {
     assert.match(recorded.join(), new RegExp(`^1,1/\\w{32},${HASH}$`))
   })
 
+  for (const id of [HASH, `${HASH.slice(0, 32)}-1`]) {
+    const mapped = (type: string): Received => {
+      const { events, sender } = delivery(id, '/a', type)
+      return { events, sender: { ...sender, claims: '{}' }, isMapped: true }
+    }
+
+    it(`records two mapped records whose own id of ${id.length} characters looks derived`, async () => {
+      await stop()
+      for (const type of ['first', 'second', 'second']) await post(mapped(type))
+      await start()
+      await passes(250)
+      assert.match(recorded.join(), new RegExp(`^${id},${id}/\\w{32}$`))
+    })
+
+    it(`renames a mapped record if its id of ${id.length} characters proves taken after a restart`, async () => {
+      await stop()
+      await post(mapped('second'))
+      refuse = (event) =>
+        event.id === id ? new RefusedError('event-conflict', 'The id is taken.', { id: HASH }) : undefined
+      await start()
+      await passes(1_000)
+      assert.match(recorded.join(), new RegExp(`^${id}/\\w{32}$`))
+    })
+  }
+
   it('moves no ciphertext to another id, under which nobody could decrypt it', async () => {
     const submitted: JsonObject[] = []
     refuse = (event) =>
