@@ -14,7 +14,7 @@
  * | N | handle of a person | number of its key u32 ‖ the person and the salts in use, encrypted |
  * | R | pseudonym | empty: its person is erased, so its salt never comes back |
  * | P | group ‖ id of a field key | empty |
- * | A | hash of an erasure's id | whose data it is, encrypted, until all nodes have erased it |
+ * | A | hash of an erasure's id | whose data it is and the time of the last erasure before, encrypted, until all nodes have erased it |
  * | T | hash of a person | time u64 until which all records are erased |
  * | S | hash of a person ‖ salt of an erasure (32) | empty: by it, a new holder learns of the erasure |
  * | X | id of a field key (32) | empty: a decision names the key, so it never comes back |
@@ -25,7 +25,7 @@
 
 import { concat, fromHex, fromU64, toHex, u64, utf8 } from '../../../src/bytes.ts'
 import { invariant } from '../../../src/errors.ts'
-import type { Json } from '../../../src/json.ts'
+import { type Json, object } from '../../../src/json.ts'
 import {
   type KeyRecord,
   keyRecordId,
@@ -40,7 +40,7 @@ import { sealing } from '../../crypto/sealing.ts'
 import type { Kv } from '../../kernel/kernel.ts'
 import type { KeySlots } from '../../platform/key-file.ts'
 import { SerialQueue } from '../../platform/serial-queue.ts'
-import { CorruptKey, type OnCorrupt, SlotKeys } from './slot-keys.ts'
+import { CorruptKey, ignoreCorrupt, type OnCorrupt, SlotKeys } from './slot-keys.ts'
 
 type KvWrite = Parameters<Kv['write']>[0][number]
 
@@ -198,9 +198,7 @@ export class KeyStore {
 
   /** As `get`, but undefined if the record is corrupt, which must not prevent an erasure. */
   readable(id: string): Promise<KeyRecord | undefined> {
-    return this.get(id).catch((error: unknown) =>
-      error instanceof CorruptKey ? undefined : Promise.reject(error),
-    )
+    return this.get(id).catch(ignoreCorrupt)
   }
 
   /** Those of the ids that have no record here. */
@@ -233,7 +231,10 @@ export class KeyStore {
       const group = this.#hash('erasure', erasureId(person))
       if (await this.#kv.get(key('A', group))) return
       const change = new Change()
-      const value = this.#keys.seal(await this.#slotOf(change, group), person)
+      const value = this.#keys.seal(await this.#slotOf(change, group), {
+        ...person,
+        erasedMs: this.#erasedMs,
+      })
       change.writes.push({ key: key('A', group), value })
       await this.#commit(change)
     })
@@ -242,8 +243,28 @@ export class KeyStore {
   async announced(erasure: string): Promise<ErasedPerson | undefined> {
     const group = this.#hash('erasure', erasure)
     const value = await this.#kv.get(key('A', group))
-    const found = value && (await this.#open(group, value))
-    return found === undefined ? undefined : readErasedPerson(found)
+    return value && (await this.#announcement(group, value))?.person
+  }
+
+  /** The erasures that were announced before the one of this time was applied, except for corrupt ones. */
+  async announcedBefore(untilMs: number): Promise<ErasedPerson[]> {
+    const people: ErasedPerson[] = []
+    for await (const [name, value] of this.#kv.range(under('A'))) {
+      const found = await this.#announcement(name.subarray(1), value).catch(ignoreCorrupt)
+      if (found && found.erasedMs < untilMs) people.push(found.person)
+    }
+    return people
+  }
+
+  async #announcement(
+    group: Uint8Array,
+    value: Uint8Array,
+  ): Promise<{ person: ErasedPerson; erasedMs: number } | undefined> {
+    const found = await this.#open(group, value)
+    if (found === undefined) return undefined
+    // Earlier releases have stored no time.
+    const { erasedMs = 0, ...person } = object(found, 'An announced erasure')
+    return { person: readErasedPerson(person), erasedMs: Number(erasedMs) }
   }
 
   /** Forgets whose data an erasure was about. Only somebody who names the person gets the salt. */

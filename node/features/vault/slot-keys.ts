@@ -12,6 +12,10 @@ const NOTHING = new Uint8Array(0)
 
 export class CorruptKey extends QatError<'store-damaged'> {}
 
+export function ignoreCorrupt(error: unknown): undefined {
+  if (!(error instanceof CorruptKey)) throw error
+}
+
 /** Is told of each corrupt slot, and whether it was repaired. */
 export type OnCorrupt = (slot: number, isRepaired: boolean) => void
 

@@ -33,7 +33,7 @@ import { type Decided, type DecidedErasure, erasureIn } from './decided.ts'
 import { ERASED_TYPE, erasedEvent } from './erased-event.ts'
 import { ANSWER_BYTES_MAX, FEATURE, Holders } from './holders.ts'
 import { KeyStore, type OfferedSalt } from './key-store.ts'
-import { CorruptKey } from './slot-keys.ts'
+import { ignoreCorrupt } from './slot-keys.ts'
 
 /** The keys of persons, in the folder of a node. */
 export const KEYS_PATH = join(FEATURE, 'keys')
@@ -227,6 +227,7 @@ export class Vault {
     const { id, keys, untilMs, entry } = erasure
     const store = await this.#ownStore()
     const person = await this.#personOf(erasure)
+    await this.#forgetAbandoned(store, erasure, person)
     await store.erase(person?.subject, keys, untilMs, person?.salt)
     const { outbox, ledger, name, clock, logger } = this.#kernel
     await outbox.record(erasedEvent(id, entry.id, { ledger, node: name, nowMs: clock.now() }))
@@ -238,6 +239,24 @@ export class Vault {
     const own = item.kind === 'entry' ? ownEvent(item.entry) : undefined
     if (own?.event.type !== ERASED_TYPE || !(await this.#isHolder())) return
     await this.#forgetIfDone(String(own.event.subject))
+  }
+
+  /**
+   * Forgets the person's earlier erasures that were never decided. It precedes the destruction of the keys, because a holder that
+   * was away knows the person only by them.
+   */
+  async #forgetAbandoned(
+    store: KeyStore,
+    { keys, untilMs }: DecidedErasure,
+    person: ErasedPerson | undefined,
+  ): Promise<void> {
+    for (const other of await store.announcedBefore(untilMs)) {
+      const isSame = person
+        ? person.subject === other.subject
+        : (await store.idsOf(other.subject)).some((key) => keys.includes(key))
+      const id = erasureId(other)
+      if (isSame && (await this.#decided.erasures(id)).length === 0) await store.forget(id)
+    }
   }
 
   async #forgetIfDone(erasure: string): Promise<void> {
@@ -355,12 +374,12 @@ export class Vault {
 
   /** No answer may have what a final decision has erased. The folder may also be an old copy, from before an erasure. */
   async #applyErasures(store: KeyStore): Promise<void> {
-    for (const { id, keys, untilMs } of await this.#decided.erasuresAfter(this.#erasures)) {
-      const person = await store
-        .announced(id)
-        .catch((error: unknown) => (error instanceof CorruptKey ? undefined : Promise.reject(error)))
+    for (const erasure of await this.#decided.erasuresAfter(this.#erasures)) {
+      const { id, keys, untilMs } = erasure
+      const person = await store.announced(id).catch(ignoreCorrupt)
       const valid = keys.filter(isHash)
       if ((await store.lacking(valid)).length < valid.length) this.#erasedByKey.add(id)
+      if (person || this.#erasedByKey.has(id)) await this.#forgetAbandoned(store, erasure, person)
       await store.erase(person?.subject, valid, untilMs, person?.salt)
       this.#erasures++
     }
