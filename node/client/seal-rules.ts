@@ -106,7 +106,7 @@ export function planFor(
     if (isDone) return undefined
   }
   if (dataSubject !== undefined)
-    return complete(event, { pointers, dataSubject, ...(pseudonym && { pseudonym }) })
+    return complete(event, { pointers, dataSubject, ...(pseudonym && { pseudonym }) }, rule.source)
   const problem = hasSeveral
     ? 'names several people. Send one event for each.'
     : 'does not name the person. Give the id there as a number or a line of text, or limit the rule by "source" and "type".'
@@ -161,10 +161,15 @@ export function planOfFields(
   rules: readonly SealRule[] = [],
 ): SealPlan {
   const pointers = outermost([...named, ...named.flatMap((pointer) => sameFields(event.data, pointer))])
-  const byRule = ruleFor(event, rules)?.pseudonym && planFor(event, rules, (_, plan) => plan)
+  const rule = ruleFor(event, rules)
+  const byRule = rule?.pseudonym && planFor(event, rules, (_, plan) => plan)
   if (!byRule) return withoutCopies(event, { pointers, dataSubject })
   if (byRule.dataSubject === dataSubject)
-    return withoutCopies(event, { ...byRule, pointers: outermost([...byRule.pointers, ...pointers]) })
+    return withoutCopies(
+      event,
+      { ...byRule, pointers: outermost([...byRule.pointers, ...pointers]) },
+      rule.source,
+    )
   const message =
     'A rule gives this event the pseudonym of another person than the data subject. Use the same id in both.'
   throw new OperationError('usage', message)
@@ -197,8 +202,8 @@ export function fieldsFor(
 }
 
 /** With a pseudonym, other fields of the data that repeat a value are sealed, too. Any other copy is an error. */
-export function withoutCopies(event: JsonObject, plan: SealPlan): SealPlan {
-  const copies = clearCopies(event, plan)
+export function withoutCopies(event: JsonObject, plan: SealPlan, sourcePattern = '*'): SealPlan {
+  const copies = clearCopies(event, plan, sourcePattern)
   if (copies.length === 0) return plan
   const place = copies.find(({ pointer }) => !(plan.pseudonym && pointer))?.attribute
   if (place === undefined)

@@ -142,7 +142,10 @@ export class EventRecorder {
   /** False if the keys cannot be kept now. */
   async #applyRules(found: readonly ToRecord[]): Promise<boolean> {
     try {
-      const results = await this.#kernel.sealEvents(found.map(({ event }) => event))
+      const results = await this.#kernel.sealEvents(
+        found.map(({ event }) => event),
+        this.#principal.sources,
+      )
       for (const [i, { event, isSealed, isCut }] of results.entries()) {
         if (isSealed) this.#sealed.set(found[i]!, event)
         if (isCut) found[i]!.onLoss?.('too-large')

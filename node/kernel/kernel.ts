@@ -113,8 +113,14 @@ export type SealRaw = (event: JsonObject, raw: string, dataSubject: string) => P
 /** Field encryption, which the vault provides. */
 export interface Sealer {
   readonly sealRaw: SealRaw
-  /** Applies the node's rules. Rejects with `unavailable` if too few nodes keep the keys now. */
-  readonly sealEvents: (events: readonly JsonObject[]) => Promise<readonly SealedEvent[]>
+  /**
+   * Applies the node's rules. Rejects with `unavailable` if too few nodes keep the keys now.
+   * @param sources patterns of those that the sender may submit to
+   */
+  readonly sealEvents: (
+    events: readonly JsonObject[],
+    sources?: readonly string[],
+  ) => Promise<readonly SealedEvent[]>
   /** The rules in force. No digest of the clear text of a matching event may be recorded. */
   readonly sealRules: () => readonly SealRule[]
 }
@@ -252,8 +258,8 @@ export class OpeningKernel implements Kernel {
     return this.#sealer.sealRaw(...record)
   }
 
-  readonly sealEvents: Sealer['sealEvents'] = async (events) =>
-    this.#sealer?.sealEvents(events) ?? events.map((event) => ({ event, isSealed: false }))
+  readonly sealEvents: Sealer['sealEvents'] = async (events, sources) =>
+    this.#sealer?.sealEvents(events, sources) ?? events.map((event) => ({ event, isSealed: false }))
 
   readonly sealRules: Sealer['sealRules'] = () => this.#sealer?.sealRules() ?? []
 

@@ -30,7 +30,7 @@ export function sealingIntake(kernel: Pick<Kernel, 'intake' | 'sealEvents' | 'se
       const permitted = events.filter(({ source, type }) =>
         maySpeak(principal, { source: String(source), type: String(type) }),
       )
-      const sealed = await kernel.sealEvents(permitted)
+      const sealed = await kernel.sealEvents(permitted, principal.sources)
       const results = new Map<JsonObject, SealedEvent>(permitted.map((event, i) => [event, sealed[i]!]))
       const all = events.map((event): SealedEvent => results.get(event) ?? { event, isSealed: false })
       const fitting = all.filter(({ fault }) => !fault).map(({ event }) => event)

@@ -18,7 +18,7 @@ export interface ClearCopy {
   readonly attribute: string
   /** In `data`: the value that has the copy, or the object that has it in the name of a member. */
   readonly pointer?: string
-  /** The value that was found. */
+  /** The value that was found, possibly in another letter case. */
   readonly text: string
 }
 
@@ -34,6 +34,11 @@ type Place = 'fixed' | 'serial' | 'name' | 'free'
 
 /** A value of this length is also found within a word. */
 const LONG_CHARS = 5
+/** Shorter numbers are often ports or process ids, and shorter words often roles, such as `admin`. */
+const RARE = { digits: 6, letters: 8 }
+/** Only numbers, or the id of an outbox row: the table, the key, and a time or a transaction. */
+const ROW_ID = /^[\d/:._-]+$|^[^/]+\/[^/]+\/(?:\d+(?:\/|$)|\d{4}-\d\d-\d\dT)/
+const COMPACT_DATE = /^20\d\d(?:0[1-9]|1[0-2])[0-3]\d$/
 const UNCHECKED: readonly string[] = ['data', 'specversion', 'datacontenttype', 'time', 'filledin']
 const ATTRIBUTES: Readonly<Record<string, Place>> = { source: 'fixed', type: 'fixed', id: 'serial' }
 /** A changed row often has these values of its audit record, such as the doctor who is also the actor. */
@@ -43,8 +48,16 @@ const ROWS: readonly string[] = ['/before', '/after']
 const WORDS = /[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|\d+(?:[.:]\d+)+|\d{4}-\d\d-\d\d|[\p{L}\p{N}]+/gu
 const COMMON: readonly string[] = ['yes', 'none', 'null', 'true', 'n/a']
 
-/** @param searched the members of the event in which to look */
-export function clearCopies(event: JsonObject, plan: SealPlan, searched: JsonObject = event): ClearCopy[] {
+/**
+ * @param pattern the configured one that the source matches
+ * @param searched the members of the event in which to look
+ */
+export function clearCopies(
+  event: JsonObject,
+  plan: SealPlan,
+  pattern: string,
+  searched: JsonObject = event,
+): ClearCopy[] {
   const secrets = secretsOf(event, plan)
   const copies: ClearCopy[] = []
   const sealed = new Set(plan.pointers)
@@ -54,8 +67,14 @@ export function clearCopies(event: JsonObject, plan: SealPlan, searched: JsonObj
     const other = filled.includes(attribute) ? 'serial' : 'free'
     const place = Object.hasOwn(ATTRIBUTES, attribute) ? ATTRIBUTES[attribute]! : other
     const text = textOf(value)
+    const varying = (attribute === 'source' ? text.slice(pattern.split('*')[0]!.length) : text).toLowerCase()
+    const hasPerson = ({ kind, text: id }: Secret): boolean =>
+      kind === 'person' &&
+      varying.includes(id.toLowerCase()) &&
+      namesPerson(id.toLowerCase(), text, attribute, place)
     for (const secret of secrets)
-      if (isCopy(secret, text, attribute, place)) copies.push({ attribute, text: secret.text })
+      if (isCopy(secret, text, attribute, place) || (plan.pseudonym && hasPerson(secret)))
+        copies.push({ attribute, text: secret.text })
   }
 
   const visit = (value: Json | undefined, pointer: string): void => {
@@ -122,6 +141,18 @@ function isCopy(secret: Secret, text: string, name: string, place: Place): boole
   if (isLong || (name === 'subject' && text === value)) return true
   const isRare = value.length >= (/\p{L}/u.test(value) ? 3 : 4) && !COMMON.includes(value.toLowerCase())
   return isRare && (place === 'free' || kind === 'person') && hasWord(text, value)
+}
+
+/** Whether an attribute has the id of a person with a pseudonym as a whole word, in any letter case. */
+function namesPerson(id: string, text: string, name: string, place: Place): boolean {
+  if (id.length < LONG_CHARS || !hasWord(text, id)) return false
+  if (/^\d+$/.test(id)) {
+    const isCounter = place === 'serial' && (name !== 'id' || ROW_ID.test(text))
+    return id.length >= RARE.digits && !isCounter && !COMPACT_DATE.test(id)
+  }
+  if (place === 'free' || /[\d@]/.test(id)) return !/^\d{4}-\d\d-\d\d/.test(id)
+  const path = name === 'source' ? text.replace(/^(?:[^/]*\/\/|\/)?[^/:]*/, '') : text
+  return name !== 'type' && id.length >= RARE.letters && hasWord(path, id)
 }
 
 /** Whether the value follows the name of its field, as in `patient/12`, `patients?id=12` or `"patientId": 12`. */

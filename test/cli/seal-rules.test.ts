@@ -174,6 +174,48 @@ describe('the check for clear text', () => {
     assert.deepEqual(planFor({ ...BASE, data }, rules)?.pointers, ['/after', '/patient'])
   })
 
+  it('finds the id of a person with a pseudonym in the attributes', () => {
+    const cases = [
+      ['MRN-4711', 'id', 'read-mrn-4711'],
+      ['MRN-4711', 'type', 'read.mrn-4711'],
+      ['MRN-4711', 'partitionkey', 'mrn-4711'],
+      [4711004, 'id', 'read-4711004'],
+      [4711004, 'id', `read-4711004-${BASE.time}`],
+      [4711004, 'source', '/ward/4711004'],
+      ['annaquux', 'source', '/ward/annaquux'],
+      ['anna@example.org', 'source', '/ward/Anna%40example.org'],
+    ] as const
+    for (const [patient, place, text] of cases)
+      assert.throws(
+        () => planFor({ ...BASE, [place]: text, data: { patient } }, rules),
+        { facts: { place } },
+        text,
+      )
+  })
+
+  it('takes no row number, UUID, time or fixed name for that id', () => {
+    const cases = [
+      [4711004, 'id', '4711004'],
+      [4711004, 'id', `public.audit_outbox/4711004/${BASE.time}`],
+      [4711004, 'id', 'audit_outbox/4711004/812/partial'],
+      [4711004, 'id', 'audit_outbox/(1,7)/4711004'],
+      [4711004, 'id', 'read-47110045'],
+      [47110045, 'id', '47110045-77aa-4711-9c1d-0123456789ab'],
+      ['AA-4711', 'id', '47110045-77aa-4711-9c1d-0123456789ab'],
+      [123456, 'id', 'read-2026-12-12T12:00:00.123456Z'],
+      [20261212, 'id', 'read-20261212-1'],
+      ['admin', 'source', '//shop/admin'],
+      ['hospital', 'source', '//hospital/ward'],
+      ['exported', 'type', 'data.exported'],
+    ] as const
+    for (const [patient, place, text] of cases)
+      assert.ok(planFor({ ...BASE, [place]: text, data: { patient } }, rules), text)
+    const named = [{ ...rules[0]!, source: '//shop/checkout*' }]
+    const planAt = (source: string) => planFor({ ...BASE, source, data: { patient: 'checkout' } }, named)
+    assert.ok(planAt('//shop/checkout/eu'))
+    assert.throws(() => planAt('//shop/checkout/checkout'), /appears in "source"/)
+  })
+
   it('encrypts the copies in the data of a pseudonymous event, too', () => {
     const data = {
       patient: 12,

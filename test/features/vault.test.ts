@@ -228,6 +228,7 @@ describe('the vault', () => {
       [{}, { data: [{ patient: 'otto' }, { patient, after }] }, /names several people/, /^unknown$/],
       [{ patient, after }, { id: `read-${patient}` }, /appears in "id"/, /^person:/],
       [{ patient, after }, { source: `/ward/${patient}` }, /appears in "source"/, /^person:/],
+      [{ patient, after }, { id: 'read-mrn-4711', source: '/ward/Mrn-4711' }, /appears in/, /^person:/],
       [{ patient, after }, { partitionkey: patient }, /appears in "partitionkey"/, /^person:/],
       [{ patient, after, seen: Array(1_000).fill(patient) }, {}, /has more than/, /^person:/],
       [{ patient, after: after.repeat(9_000) }, {}, /Only its beginning is kept/, /^person:/],
@@ -236,11 +237,51 @@ describe('the vault', () => {
       const { event, fault } = await sealed(sealerOn('dot'), data, attributes)
       assert.match(String((event.data as JsonObject).unfit), cause)
       assert.match(String(event.subject), subject)
-      assert.doesNotMatch(JSON.stringify([event, fault!.message]), /MRN-4711|measles/)
+      assert.doesNotMatch(JSON.stringify([event, fault!.message]), /MRN-4711|measles/i)
       assert.ok(JSON.stringify(event).length < 40_000)
       assert.ok(repeats((await sealed(sealerOn('ada'), data, attributes)).event, event))
       assert.deepEqual(await sealerOn('ada').sealEvents([event]), [{ event, isSealed: false }])
     }
+  })
+
+  it('hides the id of an event about an unknown person, alike in any month and with any majority', async () => {
+    const substitute = async (id: string, now = T0) =>
+      (
+        await sealed(
+          sealerOn('dot', () => now),
+          { client: 'MRN-4711' },
+          { id },
+        )
+      ).event
+    const first = await substitute('read-MRN-4711')
+    assert.doesNotMatch(JSON.stringify(first), /MRN-4711/)
+    away.add('ada')
+    assert.ok(repeats(await substitute('read-MRN-4711', T0 + 40 * 86_400_000), first))
+    assert.notEqual((await substitute('edit-MRN-4711')).id, first.id)
+    for (const id of ['0f8fad5b-d9cb-469f-a165-70867728950e', `keyed-${'a'.repeat(32)}`])
+      assert.equal((await substitute(id)).id, id)
+  })
+
+  it('does not take the configured name of a source for a person', async () => {
+    const [host, sealer, source] = [new SourceHost(), sealerOn('dot'), '/ward/emergency']
+    const ports = { ...host.kernel, sealEvents: sealer.sealEvents.bind(sealer) } as RecorderPorts
+    const recorder = new EventRecorder(ports, { name: 'ward', sources: [source], types: ['*'] })
+    const event = {
+      specversion: '1.0',
+      source,
+      type: 'data.read',
+      datacontenttype: 'application/json',
+      data: { patient: 'emergency' },
+    }
+    const found = ['1', 'read-emergency'].map((id) => ({ event: { ...event, id } }))
+    await recorder.record(found, new AbortController().signal)
+    assert.deepEqual(
+      host.events().map((each) => [each.source, sealedFields(each)[0]!.pointer]),
+      [
+        [source, '/patient'],
+        [source, '/original'],
+      ],
+    )
   })
 
   it('lets a source record other values under the same id, each once', async () => {
@@ -337,6 +378,27 @@ describe('the vault', () => {
     }
     assert.deepEqual(await ada.keep([late]), [keyRecordId(late)])
   })
+
+  for (const hasKeys of [true, false])
+    it(`forgets the abandoned erasures of an erased person ${hasKeys ? 'with' : 'without'} keys`, async () => {
+      const ada = vaults.get('ada')!
+      const kept = salted('anna', 1)
+      const [abandoned, later, other] = [person('anna', 2), person('anna', 3), person('otto')]
+      for (const name of NODES) {
+        if (hasKeys) await vaults.get(name)!.answer({ keep: keyRecordJson(kept) })
+        for (const find of [abandoned, other]) await vaults.get(name)!.answer({ find })
+      }
+      away.add('cai')
+      const decision = item(erase(ANNA, await ada.find(person('anna')), 5))
+      away.clear()
+      for (const name of NODES) {
+        const vault = vaults.get(name)!
+        await vault.answer({ find: later })
+        await vault.onErasure(decision)
+        const known = [abandoned, later, other].map((each) => vault.answer({ announced: erasureId(each) }))
+        assert.deepEqual(await Promise.all(known), [{}, { person: later }, { person: other }], name)
+      }
+    })
 
   it('names no keys of other persons for an erasure, whatever a lying holder says', async () => {
     const ada = vaults.get('ada')!

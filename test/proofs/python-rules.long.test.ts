@@ -138,6 +138,23 @@ function* spellings(): Generator<Case> {
       for (const data of shapes) yield { rules, event: { ...EVENT, subject, data } }
 }
 
+/** Lists about one person or several, and ids in attributes. */
+function* people(): Generator<Case> {
+  for (const pseudonym of [true, false]) {
+    const rules = [{ seal: ['data.rows.result'], dataSubject: 'data.rows.patient', pseudonym }]
+    for (const first of [7, null])
+      for (const patient of [8, 7, '7', null, '', SEALED]) {
+        const rows: Json = [{ patient: first, result: 'a' }, { patient }]
+        yield { rules, event: { ...EVENT, data: { rows } } }
+      }
+  }
+  const forms = ['%', 'read-%', '/ward/%', '//%/a', '/%', 'outbox/%/2026-12-12T12:00:00Z', 'outbox/7/%']
+  const lists = RULES.flatMap((rule) => ['*', '/ward/annaquux*'].map((source) => [{ ...rule, source }]))
+  for (const patient of ['MRN-4711', 4711004, 20261212, 'AnnaQuux', 'admin', 'Anna@example.org'])
+    for (const text of forms.map((form) => form.replace('%', String(patient).toLowerCase())))
+      for (const event of placed(text, { patient })) yield* lists.map((rules) => ({ rules, event }))
+}
+
 function answer({ rules, event }: Case): Json {
   try {
     const plan = planFor(event, readSealRules(rules))
@@ -155,7 +172,7 @@ describe('the rules for encryption in Python', function () {
     if (!python) this.skip()
   })
 
-  for (const generate of [copies, spellings]) {
+  for (const generate of [copies, spellings, people]) {
     it(`agree with those of the command on ${generate.name}`, async () => {
       const cases = [...generate()]
       const expected = cases.map(answer)

@@ -45,8 +45,14 @@ export class NodeSealer implements Sealer {
     return this.rules
   }
 
-  async sealEvents(events: readonly JsonObject[]): Promise<readonly SealedEvent[]> {
-    const sealed = await sealEvents(events, this.rules, this.#keys, () => this.#holders(), this.#now())
+  async sealEvents(
+    events: readonly JsonObject[],
+    sources?: readonly string[],
+  ): Promise<readonly SealedEvent[]> {
+    const sealed = await sealEvents(events, this.rules, this.#keys, () => this.#holders(), {
+      nowMs: this.#now(),
+      sources,
+    })
     for (const each of sealed) this.#report(each)
     return sealed
   }

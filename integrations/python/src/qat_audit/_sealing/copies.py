@@ -19,6 +19,8 @@ _Place = Literal["fixed", "serial", "name", "free"]
 
 #: A value of this length is also found within a word.
 _LONG = 5
+#: Shorter numbers are often ports or process ids, and shorter words often roles, such as `admin`.
+_RARE_DIGITS, _RARE_LETTERS = 6, 8
 _UNCHECKED = ("data", "specversion", "datacontenttype", "time", "filledin")
 _ATTRIBUTES: dict[str, _Place] = {"source": "fixed", "type": "fixed", "id": "serial"}
 #: A changed row often has these values of its audit record, such as the doctor who is also the actor.
@@ -26,6 +28,9 @@ _RECORD_FIELDS = ("/actor/", "/action/", "/outcome/", "/purpose/")
 _DATE = "[0-9]{4}-[0-9]{2}-[0-9]{2}"
 _UUID = "[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}"
 _WORDS = re.compile(rf"{_UUID}|[0-9]+(?:[.:][0-9]+)+|{_DATE}|[^\W_]+")
+#: Only numbers, or the id of an outbox row: the table, the key, and a time or a transaction.
+_ROW_ID = re.compile(rf"[0-9/:._-]+\Z|[^/]+/[^/]+/(?:[0-9]+(?:/|\Z)|{_DATE}T)")
+_COMPACT_DATE = re.compile("20[0-9]{2}(?:0[1-9]|1[0-2])[0-3][0-9]")
 _COMMON = ("yes", "none", "null", "true", "n/a")
 
 
@@ -43,20 +48,24 @@ class _Secret(NamedTuple):
     pointer: str
 
 
-def clear_copies(event: dict[str, Any], plan: Plan) -> Iterator[tuple[str, str]]:
-    """The attribute of each copy, and in `data` its pointer."""
+def clear_copies(event: dict[str, Any], plan: Plan, pattern: str) -> Iterator[tuple[str, str]]:
+    """The attribute of each copy, and in `data` its pointer. pattern: the configured one that the source matches."""
     data = event.get("data")
     secrets = [
         secret
         for at in plan.pointers
         for secret in _secrets(value_at(data, at), at, "part" if at in ("/before", "/after") else "field", plan)
     ]
+    ids = [secret.text.lower() for secret in secrets if plan.pseudonym and secret.kind == "person"]
     filled = event.get("filledin", "").split()
     for name, value in event.items():
         if name in _UNCHECKED or (plan.pseudonym and name == "subject"):
             continue
         place = _ATTRIBUTES.get(name, "serial" if name in filled else "free")
-        if any(_is_copy(secret, scalar_text(value), name, place) for secret in secrets):
+        text = scalar_text(value)
+        varying = text[len(pattern.split("*", maxsplit=1)[0]) :] if name == "source" else text
+        has_person = any(each in varying.lower() and _names_person(each, text, name, place) for each in ids)
+        if has_person or any(_is_copy(secret, text, name, place) for secret in secrets):
             yield name, ""
 
     def visit(value: Any, pointer: str) -> Iterator[tuple[str, str]]:
@@ -128,6 +137,19 @@ def _is_copy(secret: _Secret, text: str, name: str, place: _Place) -> bool:
         return True
     is_rare = _length(value) >= (3 if "a" in shape else 4) and value.lower() not in _COMMON
     return is_rare and (place == "free" or secret.kind == "person") and _has_word(text, value)
+
+
+def _names_person(person: str, text: str, name: str, place: _Place) -> bool:
+    """Whether an attribute has the id of a person with a pseudonym as a whole word, in any letter case."""
+    if _length(person) < _LONG or not _has_word(text, person):
+        return False
+    if re.fullmatch("[0-9]+", person):
+        is_counter = place == "serial" and (name != "id" or _ROW_ID.match(text))
+        return len(person) >= _RARE_DIGITS and not is_counter and not _COMPACT_DATE.fullmatch(person)
+    if place == "free" or re.search("[0-9@]", person):
+        return not re.match(_DATE, person)
+    path = re.sub("^(?:[^/]*//|/)?[^/:]*", "", text) if name == "source" else text
+    return name != "type" and _length(person) >= _RARE_LETTERS and _has_word(path, person)
 
 
 def _is_labeled(secret: _Secret, text: str, name: str) -> bool:

@@ -66,11 +66,14 @@ def plan_for(event: dict[str, Any], rules: list[Rule]) -> Plan | None:
     if not pointers and (has_pseudonym or not rule.pseudonym):
         return None
     if person is None:
-        raise MalformedError(
-            f"A rule encrypts fields of this event, but data{rule.data_subject.replace('/', '.')} does not name the "
-            'person. Give the id there as a number or a line of text, or limit the rule by "source" and "type".'
-        )
-    return _without_copies(event, Plan(pointers, person, rule.pseudonym))
+        advice = 'Give the id there as a number or a line of text, or limit the rule by "source" and "type".'
+        raise _unfit(rule, f"does not name the person. {advice}")
+    return _without_copies(event, Plan(pointers, person, rule.pseudonym), rule.source)
+
+
+def _unfit(rule: Rule, problem: str) -> MalformedError:
+    path = rule.data_subject.replace("/", ".")
+    return MalformedError(f"A rule encrypts fields of this event, but data{path} {problem}")
 
 
 def _rule_for(event: dict[str, Any], rules: list[Rule]) -> Rule | None:
@@ -87,10 +90,11 @@ def _fields_for(data: Any, rule: Rule) -> tuple[list[str], str | None]:
     """Clear text cannot be taken back, so what nearly matches counts, too."""
     names = _places(data, rule.data_subject)
     person_at = names[0] if names else rule.data_subject
-    try:
-        person = text(scalar_text(value_at(data, person_at)), "The person")
-    except MalformedError:
-        person = None
+    # The first person's list would disclose the others, and theirs would lack the event.
+    people = {_name_at(data, at) for at in names if _without_indexes(at) == _without_indexes(person_at)} - {None}
+    if rule.pseudonym and len(people) > 1:
+        raise _unfit(rule, "names several people. Send one event for each.")
+    person = _name_at(data, person_at)
     pointers = []
     for pointer in rule.seal:
         places = _places(data, pointer)
@@ -102,10 +106,21 @@ def _fields_for(data: Any, rule: Rule) -> tuple[list[str], str | None]:
     return [pointer for pointer in pointers if not is_sealed(value_at(data, pointer))], person
 
 
-def _without_copies(event: dict[str, Any], plan: Plan) -> Plan:
+def _name_at(data: Any, pointer: str) -> str | None:
+    try:
+        return text(scalar_text(value_at(data, pointer)), "The person")
+    except MalformedError:
+        return None
+
+
+def _without_indexes(pointer: str) -> str:
+    return re.sub("/[0-9]+(?=/)", "", pointer)
+
+
+def _without_copies(event: dict[str, Any], plan: Plan, pattern: str) -> Plan:
     """With a pseudonym, other fields of the data that repeat a value are encrypted, too. Any other copy is an error."""
     pointers = list(plan.pointers)
-    for attribute, pointer in clear_copies(event, plan):
+    for attribute, pointer in clear_copies(event, plan, pattern):
         if not (plan.pseudonym and pointer):
             advice = {"subject": ', or use a rule with "pseudonym"', "data": ", or encrypt it there, too"}
             raise MalformedError(
