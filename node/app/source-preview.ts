@@ -51,6 +51,8 @@ type Read = ReturnType<typeof previewDelivery>
 interface Source {
   /** The first is the full one. */
   readonly names: readonly string[]
+  /** The setting `source`, whose text names no person. */
+  readonly pattern: string
   readonly mapping: Mapping | undefined
   read(sample: Sample, rules: readonly SealRule[], key: Uint8Array): Read | Promise<Read>
 }
@@ -88,7 +90,7 @@ export async function previewSample(
     const reused = sameJson(event, read[first]!.event)
       ? []
       : [`Record ${first + 1} has the same id, but other content.`]
-    const { problems, ...record } = underRules(event, rules)
+    const { problems, ...record } = underRules(event, rules, source.pattern)
     return { ...record, problems: [...(fault ? [fault.message] : []), ...problems, ...reused] }
   })
   const events = read.flatMap(({ event, fault }) => (fault ? [] : [event]))
@@ -118,6 +120,7 @@ async function sourcesIn(
     const hook = { name, connector, source: config.source, fields: config.fields ?? [] }
     return {
       names: [name, config.name],
+      pattern: config.source,
       mapping: connector.mapping,
       read: (...all) => previewDelivery(hook, ...all),
     }
@@ -125,6 +128,7 @@ async function sourcesIn(
   const logs = readLogs(dir, collector).map(
     (log, i): Source => ({
       names: [collector.logs[i]!.from, log.from],
+      pattern: log.source,
       mapping: 'mapping' in log.kind ? log.kind.mapping : undefined,
       read: (...all) => previewLog(log, ...all),
     }),
@@ -132,6 +136,7 @@ async function sourcesIn(
   const tables = readOutboxes(dir, postgres).map(
     (outbox): Source => ({
       names: [outbox.table, outbox.source],
+      pattern: outbox.source,
       mapping: outbox.mapping,
       read: ({ body }) => previewRows(outbox, body),
     }),
@@ -148,8 +153,8 @@ async function sourcesIn(
   }
 }
 
-function underRules(event: JsonObject, rules: readonly SealRule[]): PreviewedRecord {
-  const draft = draftOf(event, rules, Date.now())
+function underRules(event: JsonObject, rules: readonly SealRule[], pattern: string): PreviewedRecord {
+  const draft = draftOf(event, rules, Date.now(), [pattern])
   if (!draft) return { event, encrypted: [], problems: refusalsOf(event) }
   const key = { id: randomBytes(32).toString('hex'), bytes: randomBytes(32) }
   const { event: sealed, fault } = draft.seal({ key, pseudonym: draft.owner.pseudonym && PSEUDONYM })

@@ -40,7 +40,10 @@ export function isPrivate({ events, sender, isMapped }: Received, rules: readonl
 /** Rejects as `sealEvents`. */
 export async function sealDelivery(received: Received, ports: SealPorts): Promise<SealedDelivery> {
   const key = await ports.digestKey(received.sender.name)
-  const results = await ports.sealEvents(received.events.map((event) => undigested(event, received, key)))
+  const results = await ports.sealEvents(
+    received.events.map((event) => undigested(event, received, key)),
+    received.sender.sources,
+  )
   const events = results.map(({ event }) => event)
   const { bodysha256: _, ...claims } = JSON.parse(received.sender.claims ?? '{}') as JsonObject
   const sender = { ...received.sender, claims: JSON.stringify(claims) }

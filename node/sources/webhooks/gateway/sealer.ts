@@ -34,9 +34,9 @@ export function gatewaySealer(options: SealerOptions): SealPorts['sealEvents'] {
     cache: {},
     timeoutMs: TIMEOUT_MS,
   }
-  return async (events) => {
+  return async (events, sources) => {
     try {
-      const sealed = await sealEvents(events, rules, keys, () => holdersAt(policy, place))
+      const sealed = await sealEvents(events, rules, keys, () => holdersAt(policy, place), { sources })
       for (const { fault } of sealed)
         if (fault) logger.warn({ code: fault.code, error: fault.message }, 'a rule does not fit an event')
       return sealed
