@@ -110,6 +110,9 @@ export function checkAnswered(asked: Asked, answered: Inquiry | undefined): void
     'The proof answers another question.',
     `You asked for ${describeQuestions(questions)[0]}, ${describePeriod({ from, to })}.`,
     `It lists ${first}${more}, ${describePeriod(answered)}.`,
+    sameQuestions(questions, answered.questions)
+      ? 'If that period will do, ask for it with --from and --to.'
+      : 'Ask its sender for a proof that answers yours.',
   ].join(' ')
   throw new OperationError('verification-failed', message, { step: 'other-question' })
 }

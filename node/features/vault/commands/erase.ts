@@ -19,7 +19,7 @@ import {
   withDecisionOptions,
 } from '../../../cli/decision/decide.ts'
 import { type RpcOptions, rpcOption, tokenOption } from '../../../cli/options.ts'
-import { printJson, printText } from '../../../cli/output.ts'
+import { printJson, printText, printWarning } from '../../../cli/output.ts'
 import { printAge } from '../../../cli/print-age.ts'
 import { readEntries } from '../../../cli/read-entries.ts'
 import { beforeSearch } from '../../../cli/search-check.ts'
@@ -88,6 +88,10 @@ async function erasePerson(options: Options): Promise<void> {
     throw new OperationError('not-found', message)
   }
   // A person without keys can be erased, too: their late events will not be readable.
+  if (keys.length === 0)
+    printWarning(
+      `No key belongs to ${JSON.stringify(dataSubject)}, so no recorded event is erased. Check the spelling and the letter case.`,
+    )
   const parts = Math.max(1, Math.ceil(keys.length / ERASED_KEYS_MAX))
   for (let part = 0; part < parts; part++) {
     const some = keys.slice(part * ERASED_KEYS_MAX, (part + 1) * ERASED_KEYS_MAX)
