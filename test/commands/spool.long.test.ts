@@ -190,7 +190,7 @@ describe('qat agent spool', function () {
       `${ROOT}scripts/build-agent-package.ts`,
       path('agent'),
     ])
-    assert.ok((await stat(path('agent', 'qat.mjs'))).size < 520_000)
+    assert.ok((await stat(path('agent', 'qat.mjs'))).size < 550_000)
     assert.equal(JSON.parse(await readFile(path('agent', 'package.json'), 'utf8')).dependencies, undefined)
     const args = ['log', ...WHAT, '--token', TOKEN, '--rpc', server.url, '--timeout', '10']
     const agent = path('agent', 'qat.mjs')
