@@ -56,7 +56,12 @@ export async function personList(options: PersonListOptions): Promise<Figures> {
   onClose(() => cluster.stop())
   const [rpc, { token }] = [cluster.urls[0]!, cluster.devnet]
   const node = createClient(rpc, { token, timeoutMs: READY_MS })
+  const indexed = async (until: string): Promise<void> => {
+    while (!(await node.call<{ closed: boolean }>('epoch.close', { until })).closed);
+  }
   if (keys) {
+    // Without the index, the admin's command would have to read the whole past.
+    await indexed(formatInstant(Date.now()))
     await setVault(cluster.devnet)
     for (const part of inParts(keys, KEYS_PER_CALL_MAX))
       await node.call('vault.keep', { keys: part.map(keyRecordJson) })
@@ -64,7 +69,7 @@ export async function personList(options: PersonListOptions): Promise<Figures> {
   }
   // A year that is over needs no new epoch.
   const to = formatInstant(Date.now())
-  while (!(await node.call<{ closed: boolean }>('epoch.close')).closed);
+  await indexed(to)
 
   line.update('making lists …')
   const from = await readFile(join(dir, MADE), 'utf8')

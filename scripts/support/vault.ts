@@ -22,6 +22,6 @@ export async function setVault({ dir, nodes }: Devnet): Promise<void> {
   await qatIn(dir, [
     ...['privacy', 'vault', 'set', '--reader', `${READER.name}=${READER.publicKey}`],
     ...['--holder', ...nodes.slice(0, 3).map(({ name }) => name)],
-    ...['--admin-key', 'admin.key', '--policy', 'policy', '--rpc', nodes[0]!.rpc],
+    ...['--timeout', '300', '--admin-key', 'admin.key', '--policy', 'policy', '--rpc', nodes[0]!.rpc],
   ])
 }
