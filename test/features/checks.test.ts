@@ -36,6 +36,11 @@ const UNUSABLE: Readonly<Record<string, readonly JsonObject[]>> = {
     { trails: [{ from: 'trail', keys: 'absent' }] },
   ],
   collector: [{ logs: [{ kind: 'kubernetes-audit', from: 'audit.log' }] }],
+  postgres: [
+    { outboxes: [{ from: 'mysql://db.example', table: 'audit', source: '//app' }] },
+    { outboxes: [{ from: 'postgres://db.example', table: 'audit', source: '//app', mapping: 'absent' }] },
+  ],
+  vault: [{ rules: 'absent' }],
   tracing: [{ url: 'http://collector:99999/v1/traces' }],
   mirrors: [{ to: ['mysql://db.example'] }, { to: ['kafka://127.0.0.1:9092'] }],
 }
@@ -45,7 +50,8 @@ describe('the check of settings', () => {
 
   for (const each of FEATURES) {
     const { name, config, check } = each
-    if (!config) continue
+    // The only setting of `sensitive` is a Boolean.
+    if (!config || name === 'sensitive') continue
     it(`finds what ${name} cannot use`, async () => {
       for (const settings of UNUSABLE[name] ?? assert.fail('Give settings that cannot be used.')) {
         assert.equal(schemaFault(await schemaOf(each), settings), undefined)
