@@ -145,7 +145,7 @@ export const VERDICT_CASES: readonly Case[] = [
   },
   {
     line: 'agent spool verify SPOOL_ID',
-    ...{ ...comparison, honest: [0, /"recorded":8/], result: members('recorded', 'missing', 'broken') },
+    ...{ ...comparison, honest: [0, /"recorded":10/], result: members('recorded', 'missing', 'broken') },
   },
   {
     line: 'ledger follow URL --once --state HOME/followed --max-age 86400 --source /pay --token AUDITOR',

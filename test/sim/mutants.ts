@@ -299,7 +299,7 @@ export const MUTANTS: readonly Mutant[] = [
     find: 'entrySignatures.push(entry.hole ? [] : checkLeaf(state, entry))',
     replace: `entrySignatures.push(checkLeaf(state, entry))
     if (entry.change) state = { ...state, membership: applyChange(state.membership, entry.change) }`,
-    flags: ['--admins', '1'],
+    suite: 'test/ledger/change.test.ts',
   },
   {
     why: 'counts learners among the voters',
