@@ -48,9 +48,10 @@ function commandRun(event: JsonObject, data: Json | undefined): RunFacts | undef
 }
 
 function causesIn(data: Json | undefined): Cause[] {
-  const findings = objectsAt(data, 'worst').map((finding) => ({
+  const findings = [...objectsAt(data, 'worst'), ...objectsAt(data, 'further')].map((finding) => ({
     name: [textAt(finding, 'rule'), textAt(finding, 'in')].filter(Boolean).join(' in '),
     severity: textAt(finding, 'severity'),
+    ...(Number.isSafeInteger(finding.count) && Number(finding.count) > 1 && { count: Number(finding.count) }),
   }))
   return [...textsAt(data, 'failedTests').map((name) => ({ name })), ...findings]
 }

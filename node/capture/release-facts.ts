@@ -2,6 +2,7 @@
  * What an event says about the chain of a release, besides its evidence. Connectors and report readers declare these facts, so
  * that node/history/model reads no payload.
  */
+import type { DeclaredEmergency, ExceptionScope, Grant, Reliance } from './exception-facts.ts'
 
 export interface ReleaseFacts {
   /** Such as `acme/app`: the same in the pushes, requests and deployments of one forge. */
@@ -17,6 +18,11 @@ export interface ReleaseFacts {
   readonly isSigned?: true | undefined
   /** Of a gate's decision: the entries of the provenance whose signature it says that it has verified. */
   readonly verified?: readonly number[] | undefined
+  /** Of a gate's decision: it holds only as long as these do. */
+  readonly reliance?: Reliance | undefined
+  readonly grants?: readonly Grant[] | undefined
+  readonly withdrawals?: readonly ExceptionScope[] | undefined
+  readonly emergency?: DeclaredEmergency | undefined
   /** Its artifact is an image index with these manifests, as `algorithm:hex`. */
   readonly manifests?: readonly string[] | undefined
   /** The digests of what a report says that it has examined, as `algorithm:hex`. They all name the same thing. */
@@ -79,4 +85,6 @@ export interface Cause {
   readonly name: string
   /** Of a finding. */
   readonly severity?: string | undefined
+  /** How many findings have this name and severity, if more than one. */
+  readonly count?: number
 }

@@ -17,6 +17,10 @@ const VERBS: Readonly<Record<EvidenceKind, Verbs>> = {
   'verified provenance statement': ['verified the provenance of'],
   'published artifact': ['published'],
   'passed gate': ['allowed the release of', 'refused the release of'],
+  'gate exception': ['granted an exception for'],
+  'emergency release': ['made an emergency release of'],
+  'emergency approval': ['approved the emergency release of', 'did not approve the emergency release of'],
+  snapshot: ['recorded what runs in'],
   deployment: ['deployed', 'failed to deploy', 'reported a deployment of'],
   alert: ['raised the alert'],
   acknowledgement: ['acknowledged'],
@@ -58,6 +62,7 @@ const DEED =
 
 const OWN_VERBS: ReadonlyMap<string, string> = new Map([
   ['alert ended', 'resolved the alert'],
+  ['exception withdrawn', 'withdrew an exception for'],
   ['gate asked', 'asked the gate for'],
   ['push', 'pushed'],
 ])

@@ -115,7 +115,16 @@ const SERIES = [
   'policy.name',
 ]
 
-const OF_GATES = new Set(['policy', 'needs', 'commit', 'artifact', 'digests', 'manifests', 'environment'])
+const OF_GATES = new Set([
+  'policy',
+  'needs',
+  'commit',
+  'artifact',
+  'digests',
+  'manifests',
+  'environment',
+  'emergency',
+])
 
 /** A node signs its own events, too. */
 const GATEWAY = new RegExp(`^${gatewayName('')}`)

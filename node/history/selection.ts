@@ -3,6 +3,7 @@
  * selection errs on the side of more.
  */
 import { describesFile } from '../../src/ledger/event.ts'
+import { EXCEPTION_TYPES } from '../capture/exception-facts.ts'
 import type { Call } from '../client/complete-epochs.ts'
 import type { Pair } from '../client/epoch-index.ts'
 import type { AuditEvent } from '../client/reader-types.ts'
@@ -27,6 +28,8 @@ export interface Selection {
 export const COMMANDS: Group = { types: ['dev.cdevents.taskrun.finished.*'] }
 /** What leads from an artifact to its commit and to its manifests. */
 export const OF_ARTIFACTS: Group = { kinds: ['provenance statement', 'published artifact'] }
+/** What grants, ends or approves an exception or an emergency release. A passed gate may depend on these. */
+export const OF_EXCEPTIONS: Group = { types: [...EXCEPTION_TYPES] }
 
 /** Lets a reader skip what a selection does not need. */
 export interface Narrowing {

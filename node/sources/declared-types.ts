@@ -62,6 +62,11 @@ const GENERAL: Table = [
   [ATTESTED, 'provenance statement', 'list of components'],
   ['gate.passed', 'passed gate', 'verified provenance statement'],
   ['gate.refused', 'passed gate', 'verified provenance statement'],
+  ['gate.warned', 'passed gate', 'verified provenance statement'],
+  ['gate.emergency', 'emergency release'],
+  ['emergency.approved', 'emergency approval'],
+  ['exception.granted', 'gate exception'],
+  ['snapshot.taken', 'snapshot'],
   [`${OWN}alert.opened*`, 'alert'],
   [`${OWN}alert.acknowledged*`, 'acknowledgement'],
   [`${OWN}vault.erased*`, 'destruction of keys'],
@@ -98,6 +103,7 @@ const WITH_DATA: Table = [
   [ATTESTED, 'provenance statement', 'list of components'],
   ['gate.passed', 'verified provenance statement'],
   ['gate.refused', 'verified provenance statement'],
+  ['gate.warned', 'verified provenance statement'],
   ['file.report', 'successful test', 'security scan', 'list of components'],
 ]
 

@@ -63,7 +63,10 @@ describe('the role gate', function () {
     }
     const kinds = GATE_TYPES.flatMap((type) => potentialOf({ source: 'https://ci.example/web', type }).kinds)
     // A decision also says whether the gate has verified the signature of a provenance statement.
-    assert.deepEqual([...new Set(kinds)], ['passed gate', 'verified provenance statement'])
+    assert.deepEqual(
+      [...new Set(kinds)],
+      ['passed gate', 'verified provenance statement', 'emergency release', 'snapshot'],
+    )
     const widened = await run(cluster.token, 'auth token add wide --role gate --types test.*')
     assert.match(widened.stderr, /The role gate takes no "types"/)
   })

@@ -12,6 +12,7 @@ import {
   withoutVersion,
   worstOf,
 } from './scan.ts'
+import { type Assessment, isClosed, vexFacts } from './vex.ts'
 import type { Element, XmlReader } from './xml.ts'
 
 interface Rating {
@@ -31,9 +32,6 @@ interface Component {
   readonly ref: string | undefined
   readonly name: string | undefined
 }
-
-/** States of an analysis in which a vulnerability is not open any more, or never was. */
-const CLOSED = ['resolved', 'resolved_with_pedigree', 'false_positive', 'not_affected']
 
 /**
  * They always look for vulnerabilities. Trivy does so only on request, and writes an empty list either way. So its bill without
@@ -78,6 +76,7 @@ export function cyclonedxSummary(bom: JsonObject, { isScan }: Hints): JsonObject
     tools.map((tool) => ({ name: textAt(tool, 'name'), version: textAt(tool, 'version') })),
     components.map((each) => ({ ref: textAt(each, 'bom-ref'), name: textAt(each, 'purl', 'name') })),
     vulnerabilities,
+    textAt(bom, 'metadata.component.bom-ref'),
     isScan,
   )
 }
@@ -102,11 +101,13 @@ export function cyclonedxXml({ attributes: root }: Element, { isScan }: Hints): 
   let affects: string[] = []
   let state: string | undefined
   let about: JsonObject = {}
+  let ownRef: string | undefined
   let time: string | undefined
   // The tools that wrote the file are components, too, but of its metadata.
   let isListed = false
   return {
     open({ name, attributes, parent }) {
+      if (name === 'component' && parent?.name === 'metadata') ownRef = attributes['bom-ref']
       if (parent?.name === 'bom') isListed = name === 'components'
       if (isListed && name === 'component' && parent?.name === 'components')
         types.push(attributes.type ?? 'unknown')
@@ -147,10 +148,26 @@ export function cyclonedxXml({ attributes: root }: Element, { isScan }: Hints): 
       }
       return {
         kind: 'cyclonedx',
-        facts: withFindings(known(facts), tools, components, vulnerabilities, isScan),
+        facts: withFindings(known(facts), tools, components, vulnerabilities, ownRef, isScan),
       }
     },
   }
+}
+
+/** A reference is to the product itself, or to one of its packages, also as a link into another bill. */
+function assessmentsOf(
+  { id, affects, state }: Vulnerability,
+  about: Json | undefined,
+  ownRef: string | undefined,
+): Assessment[] {
+  const [name, version] = [textAt(about, 'name'), textAt(about, 'version')]
+  const product = textAt(about, 'purl') ?? (name && version ? `${name}@${version}` : name)
+  return affects.map((ref) => ({
+    names: id === undefined ? [] : [id],
+    status: state,
+    product,
+    package: ref === ownRef ? undefined : ref.replace(/^urn:cdx:[^#]*#(?=.)/, ''),
+  }))
 }
 
 function withFindings(
@@ -158,14 +175,18 @@ function withFindings(
   tools: readonly Tool[],
   components: readonly Component[],
   vulnerabilities: readonly Vulnerability[],
+  ownRef: string | undefined,
   isScan = false,
 ): JsonObject {
   const hasScanned = isScan || tools.some(({ name }) => SCANNERS.test(name ?? ''))
   if (vulnerabilities.length === 0 && !hasScanned) return facts
-  const isClosed = ({ state }: Pick<Vulnerability, 'state'>) => state !== undefined && CLOSED.includes(state)
   // A VEX document only says what is not exploitable. Nobody has looked for other vulnerabilities.
-  if (!hasScanned && components.length === 0 && vulnerabilities.every(isClosed))
-    return { ...facts, statements: vulnerabilities.length }
+  if (!hasScanned && components.length === 0 && vulnerabilities.every(({ state }) => isClosed(state)))
+    return {
+      ...facts,
+      statements: vulnerabilities.length,
+      ...vexFacts(vulnerabilities.flatMap((each) => assessmentsOf(each, facts.about, ownRef))),
+    }
   const names = new Map(components.map(({ ref, name }) => [ref, name]))
   const findings = vulnerabilities.flatMap(({ id, ratings, affects, state }) => {
     const severities = ratings.map((rating) => {
@@ -178,7 +199,7 @@ function withFindings(
       severity,
       identity: component,
       place: component ?? undefined,
-      isSuppressed: isClosed({ state }),
+      isSuppressed: isClosed(state),
     })
     // A reference may be a random number, which the next scan does not repeat.
     return affects.length === 0

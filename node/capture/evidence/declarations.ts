@@ -19,7 +19,7 @@ export function isUnreadable(data: Json | undefined): boolean {
 
 /** The reports that are evidence of nothing, and files that could not be read. Those count against whatever they may have been. */
 export const otherReports: Declaration = ({ type, data }) => {
-  if (!['file.report', 'coverage.report', 'vex.report'].includes(type)) return undefined
+  if (!['file.report', 'coverage.report'].includes(type)) return undefined
   return { evidence: type === 'file.report' ? unreadableEvidence(data) : [] }
 }
 

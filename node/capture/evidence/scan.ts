@@ -40,6 +40,11 @@ const RULES_BYTES_MAX = 8_000
 const LEVELS_MAX = 20
 const TOOLS_MAX = 20
 const WORST_MAX = 10
+const FURTHER_BYTES_MAX = 8_000
+/** More than fit into these bytes. */
+const NAMED_MAX = 300
+/** An entry has room for 44,000, with the file's description and the pipeline's context. */
+const FACTS_BYTES_MAX = 34_000
 const NAME_CHARS_MAX = 120
 /** Their fingerprints take some seconds. */
 const FINDINGS_MAX = 500_000
@@ -53,6 +58,7 @@ export function scanFacts(tools: readonly Tool[], findings: readonly Finding[]):
   const bySeverity = SEVERITIES.map((severity) => {
     return [severity, fingerprintsOf(open.filter((each) => (each.severity ?? UNRATED) === severity))] as const
   })
+  const named = worstIn(open)
   return {
     tools: tools
       .filter(({ name }) => name !== undefined)
@@ -66,7 +72,8 @@ export function scanFacts(tools: readonly Tool[], findings: readonly Finding[]):
       LEVELS_MAX,
     ),
     rules: rulesOf(findings),
-    ...(open.length > 0 && { worst: worstIn(open) }),
+    ...(open.length > 0 && { worst: named.slice(0, WORST_MAX) }),
+    ...(named.length > WORST_MAX && { further: firstThatFit(named.slice(WORST_MAX), FURTHER_BYTES_MAX) }),
     fingerprints: Object.fromEntries(
       bySeverity.map(([severity, fingerprints]) => [severity, fingerprints.join('')]),
     ),
@@ -84,7 +91,20 @@ export function fittedToEntry(facts: JsonObject): JsonObject {
     room -= some.length
     return some === '' ? [] : [[severity, some]]
   })
-  return { ...facts, fingerprints: Object.fromEntries(listed) }
+  const { further, ...fitted }: JsonObject = { ...facts, fingerprints: Object.fromEntries(listed) }
+  if (!Array.isArray(further)) return fitted
+  return { ...fitted, further: firstThatFit(further, FACTS_BYTES_MAX - bytesOf(fitted)) }
+}
+
+const bytesOf = (value: Json) => utf8(JSON.stringify(value)).length
+
+export function firstThatFit<T extends Json>(items: readonly T[], bytes: number): T[] {
+  let room = bytes
+  const end = items.findIndex((item) => {
+    room -= bytesOf(item) + 1
+    return room < 0
+  })
+  return items.slice(0, end < 0 ? undefined : end)
 }
 
 /** One for each finding of a severity, in ascending order. */
@@ -103,7 +123,7 @@ function fingerprintsOf(findings: readonly Finding[]): string[] {
 
 const startOf = (hash: Uint8Array) => toBase64(hash.subarray(0, FINGERPRINT_BYTES))
 
-/** The findings that a refusal names. */
+/** The findings that a refusal names, and that an exception can cover. */
 function worstIn(open: readonly Finding[]): JsonObject[] {
   // The end of a rule's id or of a path says most.
   const short = (name: string) =>
@@ -111,12 +131,12 @@ function worstIn(open: readonly Finding[]): JsonObject[] {
   const named = new Map<string, JsonObject>()
   for (const severity of SEVERITIES)
     for (const { rule, place, severity: own = UNRATED } of open) {
-      if (named.size === WORST_MAX) break
-      if (own === severity)
-        named.set(
-          `${severity} ${rule} ${place}`,
-          known({ rule: short(rule), in: place && short(place), severity }),
-        )
+      if (own !== severity) continue
+      const key = `${severity} ${rule} ${place}`
+      const same = named.get(key)
+      if (same) named.set(key, { ...same, count: Number(same.count ?? 1) + 1 })
+      else if (named.size < NAMED_MAX)
+        named.set(key, known({ rule: short(rule), in: place && short(place), severity }))
     }
   return [...named.values()]
 }

@@ -8,6 +8,7 @@ import { SEVERITIES } from '../../capture/evidence/scan.ts'
 import { PHASES } from '../../capture/shorthand.ts'
 import { Groups } from '../../history/group-schema.ts'
 import { type Group, groupsWith } from '../../history/groups.ts'
+import type { EmergencyRules, ExceptionRules } from '../../history/model/requirement.ts'
 import { checkSchema, fieldName } from '../../platform/check-schema.ts'
 import { findName } from '../../platform/names.ts'
 import { parseYaml } from '../../platform/yaml-text.ts'
@@ -17,6 +18,10 @@ const Text = Type.String({ minLength: 1, maxLength: 2_000 })
 const Patterns = Type.Array(Text, { minItems: 1, maxItems: 100 })
 const DAYS = 30
 const Count = Type.Integer({ minimum: 0 })
+const Days = Type.Integer({ minimum: 1, maximum: 3_650 })
+const People = Type.Integer({ minimum: 1, maximum: 100 })
+/** With `warn`, a need that is not met is recorded, but stops nothing. The innermost setting counts. */
+const Mode = Type.Optional(Type.Enum(['enforce', 'warn']))
 
 const Need = Type.Object(
   {
@@ -25,15 +30,18 @@ const Need = Type.Object(
     evidence: Text,
     /** The newest one may not be older. */
     withinDays: Type.Optional(Type.Number({ exclusiveMinimum: 0, maximum: 3_650 })),
-    /** How many findings may be open, by severity. A limit also covers worse severities that have none. */
+    /** How many findings may be open, by severity, or suppressed. A limit also covers worse severities that have none. */
     findings: Type.Optional(
-      Type.Object(Object.fromEntries(SEVERITIES.map((severity) => [severity, Type.Optional(Count)])), {
-        additionalProperties: false,
-        minProperties: 1,
-      }),
+      Type.Object(
+        Object.fromEntries([...SEVERITIES, 'suppressed'].map((severity) => [severity, Type.Optional(Count)])),
+        {
+          additionalProperties: false,
+          minProperties: 1,
+        },
+      ),
     ),
     /** From how many different people. */
-    people: Type.Optional(Type.Integer({ minimum: 1, maximum: 100 })),
+    people: Type.Optional(People),
     /** Events whose authors do not count, such as the edits of a change for its approval. */
     notBy: Type.Optional(Text),
     /** Who may approve: patterns of people's names. By default everybody but bots and those whom the forge marks as non-members. */
@@ -49,6 +57,7 @@ const Need = Type.Object(
     ),
     /** Who may vouch for it: names of submitters, tokens or webhooks. By default everybody who may log such events. */
     reporters: Type.Optional(Patterns),
+    mode: Mode,
   },
   { additionalProperties: false },
 )
@@ -60,6 +69,7 @@ const Rules = Type.Object(
         {
           name: Text,
           subjects: Patterns,
+          mode: Mode,
           needs: Type.Array(Need, { minItems: 1, maxItems: 100 }),
         },
         { additionalProperties: false },
@@ -67,7 +77,27 @@ const Rules = Type.Object(
       { minItems: 1, maxItems: 1_000 },
     ),
     /** Older evidence meets no need. */
-    days: Type.Optional(Type.Integer({ minimum: 1, maximum: 3_650 })),
+    days: Type.Optional(Days),
+    mode: Mode,
+    /** Which credentials may grant an exception, how many of them it takes, and for how long. */
+    exceptions: Type.Optional(
+      Type.Object(
+        { grantedBy: Patterns, people: Type.Optional(People), maxDays: Type.Optional(Days) },
+        { additionalProperties: false },
+      ),
+    ),
+    /** Which credentials may release without evidence, and which must approve that afterwards. */
+    emergencies: Type.Optional(
+      Type.Object(
+        {
+          releasedBy: Patterns,
+          approvedBy: Patterns,
+          withinHours: Type.Number({ exclusiveMinimum: 0, maximum: 720 }),
+          maxDays: Type.Optional(Days),
+        },
+        { additionalProperties: false },
+      ),
+    ),
     /** Further groups of events, or other ones under the names of the kinds of evidence. */
     events: Type.Optional(Groups),
   },
@@ -81,6 +111,7 @@ export interface Need extends Omit<Static<typeof Need>, 'findings'> {
 export interface Workload {
   readonly name: string
   readonly subjects: readonly string[]
+  /** Each has its `mode`, if any setting applies to it. */
   readonly needs: readonly Need[]
 }
 
@@ -89,6 +120,10 @@ export interface GateRules {
   readonly days: number
   /** The rules state `days`, which then limits the age of all evidence. */
   readonly isAgeLimited: boolean
+  /** Also for an image that belongs to no workload. */
+  readonly mode: 'enforce' | 'warn'
+  readonly exceptions: ExceptionRules
+  readonly emergencies: EmergencyRules | undefined
   /** All groups that the needs may name. */
   readonly groups: ReadonlyMap<string, Group>
 }
@@ -103,7 +138,14 @@ export function readGateRules(text: string): GateRules {
   if (found === null)
     throw new FormatError('missing-field', 'It is empty. See "qat gate --help" for an example.')
   checkSchema(Rules, found)
-  const { workloads, events = {}, days } = found as unknown as Static<typeof Rules>
+  const {
+    workloads,
+    events = {},
+    days,
+    mode,
+    exceptions,
+    emergencies,
+  } = found as unknown as Static<typeof Rules>
   const groups = groupsWith(events)
   for (const [i, { needs }] of workloads.entries()) {
     for (const [j, need] of needs.entries()) {
@@ -123,7 +165,13 @@ export function readGateRules(text: string): GateRules {
     }
   }
   return {
-    workloads: workloads as readonly Workload[],
+    workloads: workloads.map(({ mode: own = mode, needs, ...workload }) => ({
+      ...workload,
+      needs: needs.map((need) => ({ ...(own && { mode: own }), ...need }) as Need),
+    })),
+    mode: mode ?? 'enforce',
+    exceptions: { grantedBy: [], people: 1, maxDays: DAYS, ...exceptions },
+    emergencies: emergencies && { maxDays: DAYS, ...emergencies },
     groups,
     days: days ?? DAYS,
     isAgeLimited: days !== undefined,

@@ -3,8 +3,9 @@ import type { JsonObject } from '../../../src/json.ts'
 import type { EvidenceKind } from '../../capture/declaration.ts'
 import type { Group } from '../../history/groups.ts'
 import { releaseIn } from '../../history/model/chain.ts'
+import { OF_AUTHORS } from '../../history/model/release-authors.ts'
 import { recordedEvent } from '../../history/recorded-event.ts'
-import { COMMANDS, OF_ARTIFACTS, type Selection } from '../../history/selection.ts'
+import { COMMANDS, OF_ARTIFACTS, OF_EXCEPTIONS, type Selection } from '../../history/selection.ts'
 import { mayBeIn, potentialOf } from '../../sources/declared-types.ts'
 import type { GateRules, Workload } from './gate-rules.ts'
 
@@ -22,7 +23,7 @@ const OF_RELEASES: Group = {
     ],
     ...['provenance statement', 'published artifact', 'passed gate', 'deployment'],
   ] as EvidenceKind[],
-  ...COMMANDS,
+  types: [...COMMANDS.types!, ...OF_EXCEPTIONS.types!],
 }
 
 /**
@@ -40,11 +41,12 @@ export function selectionFor(
   )
   const groups = [...groupsOf(workload, rules), ...(digests ? [OF_ARTIFACTS] : [])]
   if (isExplained) return selectionOf([...groups, { kinds: ['push'] }])
+  if (groups.includes(OF_AUTHORS)) return selectionOf(groups)
   if (commits.length > 0 || digests || mentions || workload.needs.some(({ notBy }) => notBy !== undefined))
     return selectionOf(groups)
   // Only the subject, the jobs of its reports and what its decisions cite relate events to the release.
   const isScanned = groups.some(({ kinds }) => kinds?.includes('security scan'))
-  const related = [COMMANDS, OF_ARTIFACTS].filter((group) => groups.includes(group))
+  const related = [COMMANDS, OF_ARTIFACTS, OF_EXCEPTIONS].filter((group) => groups.includes(group))
   if (isScanned) related.push({ kinds: ['security scan'] })
   return {
     subject: subject!,
@@ -76,7 +78,7 @@ export function unreadGroups(rules: GateRules, read: readonly Group[]): Group[] 
   )
 }
 
-function groupsOf({ needs }: Workload, { groups }: GateRules): Group[] {
+function groupsOf({ needs }: Workload, { groups, exceptions, emergencies }: GateRules): Group[] {
   const names = needs.flatMap(({ evidence, notBy }) =>
     notBy === undefined ? [evidence] : [evidence, notBy, 'push'],
   )
@@ -84,6 +86,9 @@ function groupsOf({ needs }: Workload, { groups }: GateRules): Group[] {
   const kinds = named.flatMap((group) => group.kinds ?? [])
   return [
     ...named,
+    // Under any rules: a refusal says why a grant does not count, and another gate may have relied on one.
+    OF_EXCEPTIONS,
+    ...(exceptions.grantedBy.length > 0 || emergencies ? [OF_AUTHORS] : []),
     ...(kinds.includes('successful test') || kinds.includes('security scan') ? [COMMANDS] : []),
     ...(kinds.includes('verified provenance statement') ? [OF_ARTIFACTS] : []),
   ]

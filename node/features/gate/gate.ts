@@ -2,12 +2,16 @@
 
 import type { JsonObject } from '../../../src/json.ts'
 import type { AsOf } from '../../../src/light/view-age.ts'
+import { EMERGENCY } from '../../capture/exception-facts.ts'
+import { known } from '../../capture/members.ts'
+import { relianceJson } from '../../history/declarations/exceptions.ts'
+import { isHeard } from '../../history/model/chain.ts'
 import type { Reason } from '../../history/model/explain.ts'
 import { type RecordedEvent, recordedEvent } from '../../history/recorded-event.ts'
 import { OperationError } from '../../platform/operation-error.ts'
 import type { GateLog } from './gate-log.ts'
-import type { Workload } from './gate-rules.ts'
-import { Judge, type Judged } from './judge.ts'
+import type { GateRules, Workload } from './gate-rules.ts'
+import { type GateOutcome, Judge, type Judged, outcomeOf } from './judge.ts'
 import { signatureOf } from './provenance/signer.ts'
 import { eventOf } from './record.ts'
 import type { LoadedRules } from './rules-file.ts'
@@ -31,15 +35,22 @@ export interface Question {
   /** `gate.asked`, as it will be recorded. */
   readonly event: JsonObject
   readonly workload: Workload
+  /** Why it must be released even if it does not meet the rules. */
+  readonly emergency?: string | undefined
 }
 
-export interface Decision {
+interface Answer {
+  readonly outcome: GateOutcome
   readonly isPassed: boolean
   readonly judged: readonly Judged[]
   /** The chain of the release, and what each need rests on. */
   readonly explain: () => Reason
+  readonly authors: () => string[]
   /** What the ledger has of it, besides the subject. */
   readonly facts: JsonObject
+}
+
+export interface Decision extends Answer {
   /** The entry of the decision, and its place in the ledger. */
   readonly entry: string
   readonly index: number
@@ -84,30 +95,52 @@ export class Gate {
   /** Records both the questions and the answers. Throws OperationError if the node may hide something. */
   async decide(questions: readonly Question[]): Promise<Decision[]> {
     const asked = await this.#log.ask(questions.map(({ event }) => event))
-    const { isWhole, days, asOf } = this.#log.recent
+    const { isWhole, days } = this.#log.recent
     if (!isWhole) throw pruned(days)
-    const answers = questions.map(({ event, workload }, i) => {
-      const { id, own } = asked[i]!
-      const judged = this.#judgeNow(own, workload)
-      const { artifact, digests, manifests } = event.data as JsonObject
-      const facts = {
-        ...{ asked: id, workload: workload.name, policy: this.#rules.file, needs: judged.map(needOf) },
-        ...(artifact !== undefined && { artifact }),
-        ...(digests !== undefined && { digests }),
-        ...(manifests !== undefined && { manifests }),
-        ...(own.commit !== undefined && { commit: own.commit }),
-      }
-      const explain = () => this.#judge.explain(own, workload)
-      return { event, judged, explain, isPassed: judged.every(({ against }) => against === undefined), facts }
-    })
-    const events = answers.map(({ event: { subject, source }, isPassed, facts }) =>
-      eventOf(isPassed ? 'gate.passed' : 'gate.refused', String(subject), facts, String(source)),
-    )
+    const answers: Answer[] = []
+    for (const [i, question] of questions.entries()) answers.push(await this.#answer(question, asked[i]!))
+    const { asOf } = this
+    const events = answers.map(({ outcome, facts }, i) => replyTo(questions[i]!, `gate.${outcome}`, facts))
     const recorded = await this.#log.record(await Promise.all(events))
-    return answers.map(({ judged, explain, isPassed, facts }, i) => {
-      const { id, index } = recorded[i]!
-      return { judged, explain, isPassed, facts, entry: id, index, asOf }
+    return answers.map((answer, i) => ({
+      ...answer,
+      entry: recorded[i]!.id,
+      index: recorded[i]!.index,
+      asOf,
+    }))
+  }
+
+  async #answer(
+    question: Question,
+    { id, own }: { readonly id: string; readonly own: RecordedEvent },
+  ): Promise<Answer> {
+    const { event, workload, emergency: reason } = question
+    const { artifact, digests, manifests } = event.data as JsonObject
+    const about = known({
+      ...{ asked: id, workload: workload.name, policy: this.#rules.file },
+      ...{ artifact, digests, manifests, commit: own.commit },
     })
+    let asked = own
+    let judged = this.#judgeNow(asked, workload)
+    const isEmergency = reason !== undefined && outcomeOf(judged) !== 'passed'
+    const emergencyRefused = isEmergency ? whyNoEmergency(this.#rules.rules, own.reporter) : undefined
+    if (isEmergency && emergencyRefused === undefined) {
+      const { approvedBy, withinHours, maxDays } = this.#rules.rules.emergencies!
+      const authors = this.#judge.authors(own, workload)
+      const emergency = { reason, approvedBy: [...approvedBy], withinHours, maxDays, authors }
+      const data = { ...about, emergency, needs: judged.map(needOf) }
+      const [declared] = await this.#log.ask([await replyTo(question, EMERGENCY, data)])
+      // It counts as it will for every later question: as an entry of the ledger.
+      asked = { ...own, index: declared!.own.index + 1, recordedMs: declared!.own.recordedMs }
+      judged = this.#judgeNow(asked, workload)
+    }
+    const outcome = outcomeOf(judged)
+    return {
+      ...{ outcome, isPassed: outcome === 'passed', judged },
+      facts: known({ ...about, needs: judged.map(needOf), emergencyRefused }),
+      explain: () => this.#judge.explain(asked, workload),
+      authors: () => this.#judge.authors(asked, workload),
+    }
   }
 
   /** Of what was read last. */
@@ -139,14 +172,27 @@ export class Gate {
   }
 }
 
+function replyTo({ event }: Question, type: string, data: JsonObject): Promise<JsonObject> {
+  return eventOf(type, String(event.subject), data, String(event.source))
+}
+
+function whyNoEmergency({ emergencies }: GateRules, reporter: string): string | undefined {
+  if (!emergencies) return 'The rules allow no emergency release, because they have no "emergencies".'
+  if (isHeard(reporter, emergencies.releasedBy)) return undefined
+  return `The rules allow an emergency release by ${emergencies.releasedBy.join(', ')}, and not by ${reporter}.`
+}
+
 function needOf(judged: Judged): JsonObject {
-  const { need, against, events } = judged
-  const signature = against === undefined ? signatureOf(need, events) : undefined
+  const { need, against, despite, events } = judged
+  const signature = (against ?? despite) === undefined ? signatureOf(need, events) : undefined
   return {
     phase: need.phase,
     evidence: need.evidence,
     met: against === undefined,
     ...(against !== undefined && { against }),
+    ...(need.mode === 'warn' && { mode: need.mode }),
+    ...(despite !== undefined && { despite }),
+    ...relianceJson(judged),
     entries: [...new Set(events.map(({ index }) => index))],
     ...(against === undefined && { vouchedBy: vouchersOf(judged), anyReporter: isOpenToAnybody(judged) }),
     ...(signature !== undefined && { signature }),

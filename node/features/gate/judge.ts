@@ -1,19 +1,27 @@
 /** Applies the rules of a gate to the release model. Pure: the same entries give the same answer. */
 import { chainOf, releaseIn } from '../../history/model/chain.ts'
 import { type Evaluation, evaluate } from '../../history/model/evaluate.ts'
+import { relianceClauses } from '../../history/model/exceptions.ts'
 import { explainChain, explainPushes, type Reason, reason } from '../../history/model/explain.ts'
 import { Records } from '../../history/model/records.ts'
+import { releaseAuthors } from '../../history/model/release-authors.ts'
+import type { Verdict } from '../../history/model/requirement.ts'
 import type { RecordedEvent } from '../../history/recorded-event.ts'
 import { daysOf, type GateRules, type Need, type Workload } from './gate-rules.ts'
 import { signatureNote } from './provenance/signer.ts'
 import type { ProvenanceVerifier } from './provenance/verify.ts'
 
-export interface Judged {
+export interface Judged extends Omit<Verdict, 'clause'> {
   readonly need: Need
-  /** Why the need is not met; undefined if it is. */
-  readonly against?: string
-  /** On what the answer rests, the newest first. */
-  readonly events: readonly RecordedEvent[]
+}
+
+/** `warned`: the release may proceed only because all needs that it fails are in warning mode. */
+export type GateOutcome = 'passed' | 'warned' | 'refused'
+
+export function outcomeOf(judged: readonly Judged[]): GateOutcome {
+  const unmet = judged.filter(({ against }) => against !== undefined)
+  if (unmet.length === 0) return 'passed'
+  return unmet.every(({ need }) => need.mode === 'warn') ? 'warned' : 'refused'
 }
 
 export interface JudgeOptions {
@@ -54,11 +62,15 @@ export class Judge {
    * @param asked names the subject, commit and artifact that the evidence must be about
    */
   judge(asked: RecordedEvent, workload: Workload): Judged[] {
-    return this.#evaluate(asked, workload).verdicts.map(({ against, events }, i) => ({
+    return this.#evaluate(asked, workload).verdicts.map(({ clause: _, ...verdict }, i) => ({
       need: workload.needs[i]!,
-      ...(against !== undefined && { against }),
-      events,
+      ...verdict,
     }))
+  }
+
+  /** Who may neither grant an exception for the release, nor approve it after an emergency. */
+  authors(asked: RecordedEvent, { needs }: Workload): string[] {
+    return releaseAuthors(this.#records, releaseIn(asked), needs)
   }
 
   /** The chain of the release, and then each need with what it rests on. */
@@ -68,9 +80,15 @@ export class Judge {
     const named = needs.flatMap(({ reporters = [] }) => reporters)
     const chains = [chainOf(this.#records, release, named), chainOf(this.#records, release)]
     const chain = chains.find(({ requests }) => requests.length > 0) ?? chains[1]!
+    const howMet = (i: number) => {
+      const clauses = relianceClauses(verdicts[i]!)
+      return clauses.length > 0
+        ? `covered by ${clauses.join('; ')}`
+        : `met${signatureNote(needs[i]!, verdicts[i]!.events)}`
+    }
     const weighed = verdicts.map(({ against, events }, i) =>
       reason(
-        `${needs[i]!.evidence}: ${against ?? `met${signatureNote(needs[i]!, events)}`}`,
+        `${needs[i]!.evidence}: ${against ?? howMet(i)}`,
         [],
         events.map((event) => reason(describe(event), [event])),
         against !== undefined,
@@ -89,11 +107,13 @@ export class Judge {
   }
 
   #evaluate(asked: RecordedEvent, workload: Workload): Evaluation {
-    const { groups, isAgeLimited } = this.#rules
+    const { groups, isAgeLimited, exceptions, emergencies } = this.#rules
     const days = daysOf(workload, this.#rules)
     const { verifier } = this.#options
     return evaluate(this.#records, releaseIn(asked), workload.needs, {
       groups,
+      exceptions,
+      emergencies,
       nowMs: asked.recordedMs,
       // What is known of a commit or a digest stays true. A subject may be reused, and scans miss new vulnerabilities.
       daysOf: ({ kind }, isExact) =>

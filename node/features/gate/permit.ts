@@ -6,6 +6,7 @@ import { canonicalJson, isObject, type Json, type JsonObject } from '../../../sr
 import type { WrappedKey } from '../../../src/ledger/key-record.ts'
 import { matches } from '../../../src/ledger/pattern.ts'
 import { isTimestamp } from '../../../src/ledger/timestamp.ts'
+import { whyLapsed } from '../../history/model/exceptions.ts'
 import type { RecordedEvent } from '../../history/recorded-event.ts'
 
 export const PERMIT_TYPES = {
@@ -103,6 +104,8 @@ function whyRefused(
     return 'It does not follow from the decision that it names.'
   const refused = refusedAfter(decision, earlier)
   if (refused) return `The gate has refused ${permit.subject} since, in entry ${refused.index}.`
+  const lapsed = whyLapsed(decision.facts?.reliance ?? {}, earlier, presented.recordedMs)
+  if (lapsed !== undefined) return `The gate passed in entry ${decision.index}, but ${lapsed}.`
   const first = earlier.find(({ type, data }) => type === PERMIT_TYPES.presented && data?.permit === name)
   if (first && (first.id !== presented.id || first.index !== presented.index))
     return `It was used before, in entry ${first.index}.`
@@ -120,12 +123,12 @@ export function refusedAfter(
 ): RecordedEvent | undefined {
   const newest = events.findLast(
     (event) =>
-      /^gate\.(?:passed|refused)$/.test(event.type) &&
+      /^gate\.(?:passed|refused|warned)$/.test(event.type) &&
       event.index > index &&
       JSON.stringify([event.source, event.subject, event.series, event.data?.artifact]) ===
         JSON.stringify([source, subject, series, data?.artifact]),
   )
-  return newest?.type === 'gate.refused' ? newest : undefined
+  return newest?.type === 'gate.passed' ? undefined : newest
 }
 
 export type PermitState = 'open' | 'presented' | 'used' | 'refused' | 'expired'

@@ -1,17 +1,21 @@
 /** Reads the decisions that gate.ts records. Everybody who may log `gate.*` can record one, with any data. Pure. */
 import { isObject, type Json } from '../../../src/json.ts'
+import type { Reliance } from '../../capture/exception-facts.ts'
 import { at, textAt } from '../../capture/members.ts'
+import { readReliance } from '../../history/declarations/exceptions.ts'
 import type { RecordedEvent } from '../../history/recorded-event.ts'
 import { firstOfEach } from '../../history/series.ts'
 
-export const DECISION_TYPES = ['gate.refused', 'gate.passed'] as const
+export const DECISION_TYPES = ['gate.refused', 'gate.warned', 'gate.passed'] as const
 
-export interface RecordedNeed {
+export interface RecordedNeed extends Reliance {
   readonly phase: string
   readonly evidence: string
   readonly isMet: boolean
   /** Why it is not met. */
   readonly against: string | undefined
+  /** Why it would not be met without its exceptions or emergency release. */
+  readonly despite?: string
   /** The indexes of the entries that it cites. */
   readonly entries: readonly number[]
   /** The rules let any reporter meet it. */
@@ -21,7 +25,7 @@ export interface RecordedNeed {
 export interface RecordedDecision<Event extends RecordedEvent = RecordedEvent> {
   readonly event: Event
   /** `unsupported`: it says that the release has passed, but lacks the reasons that a gate records. */
-  readonly verdict: 'passed' | 'refused' | 'unsupported'
+  readonly verdict: 'passed' | 'refused' | 'warned' | 'unsupported'
   readonly needs: readonly RecordedNeed[]
 }
 
@@ -38,16 +42,13 @@ export function readDecision<Event extends RecordedEvent>(event: Event): Recorde
     listed.length <= NEEDS_MAX &&
     event.rules !== undefined &&
     needs.every(({ isMet, entries }) => isMet && entries.length > 0)
-  return {
-    event,
-    needs,
-    verdict: event.type === 'gate.refused' ? 'refused' : isSupported ? 'passed' : 'unsupported',
-  }
+  if (event.type === 'gate.passed') return { event, needs, verdict: isSupported ? 'passed' : 'unsupported' }
+  return { event, needs, verdict: event.type === 'gate.warned' ? 'warned' : 'refused' }
 }
 
 /** @param index of the decision, which can cite only earlier entries */
 function readNeed(need: Json, index: number): RecordedNeed {
-  const { met, against, anyReporter } = isObject(need) ? need : ({} as Record<string, Json>)
+  const { met, against, despite, anyReporter } = isObject(need) ? need : ({} as Record<string, Json>)
   const isEarlier = (each: Json): each is number =>
     Number.isInteger(each) && Number(each) >= 0 && Number(each) < index
   return {
@@ -55,6 +56,8 @@ function readNeed(need: Json, index: number): RecordedNeed {
     evidence: textAt(need, 'evidence') ?? 'unnamed evidence',
     isMet: met === true,
     against: typeof against === 'string' ? against : undefined,
+    ...(typeof despite === 'string' && { despite }),
+    ...readReliance([need]),
     entries: [...new Set(listAt(need, 'entries').filter(isEarlier))],
     isOpenToAnybody: anyReporter === true,
   }
@@ -66,7 +69,7 @@ function listAt(value: Json | undefined, name: string): readonly Json[] {
 }
 
 /**
- * The decisions that still stand: refusals, then passes, then unsupported claims. Only the same reporter replaces a decision,
+ * The decisions that still stand: refusals, warnings, passes, then unsupported claims. Only the same reporter replaces a decision,
  * under rules of the same name, and never by an unsupported claim. So nobody can hide the refusal of somebody else.
  * @param decisions of one subject, the newest first
  */
@@ -74,7 +77,7 @@ export function standing<Decision extends RecordedDecision>(decisions: readonly 
   const current = firstOfEach(decisions, ({ event: { reporter, series }, verdict }) =>
     JSON.stringify([reporter, series, verdict === 'unsupported']),
   )
-  return ['refused', 'passed', 'unsupported'].flatMap((each) =>
+  return ['refused', 'warned', 'passed', 'unsupported'].flatMap((each) =>
     current.filter(({ verdict }) => verdict === each),
   )
 }

@@ -7,9 +7,16 @@ export function vouchersOf({ events }: Judged): string[] {
 }
 
 /** Whether the need is met by evidence that any token or submitter with the right to log its type could have recorded. */
-export function isOpenToAnybody({ need: { reporters, signer }, against }: Judged): boolean {
+export function isOpenToAnybody({
+  need: { reporters, signer },
+  against,
+  despite,
+  exceptions,
+}: Judged): boolean {
   return (
     against === undefined &&
+    // An exception for a finding leaves the scan as evidence.
+    (despite === undefined || exceptions?.[0]?.finding !== undefined) &&
     signer === undefined &&
     (reporters === undefined || reporters.some((pattern) => /^\*+$/.test(pattern)))
   )
@@ -22,7 +29,7 @@ export function isOpenToAnybody({ need: { reporters, signer }, against }: Judged
 export function warningsOf(judged: readonly Judged[], hasArtifact: boolean, prunedToMs?: number): string[] {
   const open = judged.filter(isOpenToAnybody)
   const names = [...new Set(open.map(({ need }) => need.evidence))].join(', ')
-  const met = judged.filter(({ against }) => against === undefined)
+  const met = judged.filter(({ against, despite }) => (against ?? despite) === undefined)
   const provenance = met.flatMap(({ need, events }) => (signatureOf(need, events) ? events : []))
   const unmarked = met
     .flatMap(({ need, events }) => (need.approvers ? [] : events))

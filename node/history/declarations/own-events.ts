@@ -11,26 +11,31 @@ import {
   type Reading,
   SUCCESS,
 } from '../../capture/declaration.ts'
+import { GATE_TYPES } from '../../capture/gate-types.ts'
 import { objectsAt, textAt, textsAt } from '../../capture/members.ts'
+import { readReliance } from './exceptions.ts'
 import { PLAIN_WORDS } from './words.ts'
 
 export const ownEvents: Declaration = (event) => {
   const { type, data } = event
   const series = textAt(data, 'policy.name')
   if (type === 'gate.passed') return decided(event, { kind: 'passed gate', ...SUCCESS, series })
-  if (type === 'gate.refused')
-    return decided(event, { kind: 'passed gate', outcome: 'failure', word: 'refused', series })
-  if (type === 'gate.asked' || /^permit\.(?:issued|presented|used|refused)$/.test(type)) return NOTHING
+  if (type === 'gate.refused' || type === 'gate.warned')
+    return decided(event, { kind: 'passed gate', outcome: 'failure', word: after('gate.', type), series })
+  if (type === 'snapshot.taken') return { evidence: happened('snapshot') }
+  if (GATE_TYPES.includes(type)) return NOTHING
   const name = after('dev.quantum-audit-trail.', type)?.replace(/\.v\d+$/, '')
   return name === undefined ? undefined : { evidence: evidenceOf(name, event) }
 }
 
 /** Reports and pages have no trusted root, so they rely on the gate that has verified the signature for an artifact. */
 function decided({ data }: DeclaredEvent, decision: Evidence): Reading {
+  const reliance = readReliance(objectsAt(data, 'needs'))
+  const facts = (reliance.exceptions ?? reliance.emergencies) && { reliance }
   const needs = objectsAt(data, 'needs').filter(({ signature }) => signature === 'verified')
-  if (needs.length === 0 || textAt(data, 'artifact') === undefined) return { evidence: [decision] }
+  if (needs.length === 0 || textAt(data, 'artifact') === undefined) return { evidence: [decision], facts }
   const verified = needs.flatMap((need) => textsAt(need, 'entries')).map(Number)
-  return { evidence: [decision, ...happened('verified provenance statement')], facts: { verified } }
+  return { evidence: [decision, ...happened('verified provenance statement')], facts: { ...facts, verified } }
 }
 
 function evidenceOf(name: string, { source, data }: DeclaredEvent): Evidence[] {

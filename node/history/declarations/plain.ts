@@ -112,6 +112,11 @@ export function recordEnding(data: Json | undefined, words: readonly string[] = 
   return said ?? (qualifiersIn(words).length === 0 ? SUCCESS : UNKNOWN)
 }
 
+/** Of an event whose type says that it approves. Its data may say otherwise. */
+export function approvalEnding(data: Json | undefined): Ending {
+  return worstOf(runEndings('approval', [], data)) ?? SUCCESS
+}
+
 /** Words such as `unit` in `test.unit.passed` tell series apart. */
 const qualifiersIn = (words: readonly string[]) =>
   words.filter((word) => !ENDED.includes(word) && !isOutcomeWord(word))

@@ -4,11 +4,19 @@ import type { Declaration, DeclaredEvent, Reading } from '../../capture/declarat
 import { mistypedEvidence, otherReports } from '../../capture/evidence/declarations.ts'
 import { attestations } from './attestations.ts'
 import { cdevents } from './cdevents.ts'
+import { exceptionEvents } from './exceptions.ts'
 import { ownEvents } from './own-events.ts'
 import { plainEvents } from './plain.ts'
 
 /** For events that come from no particular sender. */
-const GENERAL: readonly Declaration[] = [ownEvents, attestations, otherReports, cdevents, plainEvents]
+const GENERAL: readonly Declaration[] = [
+  exceptionEvents,
+  ownEvents,
+  attestations,
+  otherReports,
+  cdevents,
+  plainEvents,
+]
 
 /**
  * Undefined if nothing declares the event.

@@ -1,9 +1,11 @@
 /** The one evaluator of gates, reports and pages: follows an artifact to its commit, and weighs each requirement on that chain. */
 
 import { shortOf } from '../commits.ts'
+import { relianceOf } from '../declarations/exceptions.ts'
 import type { RecordedEvent } from '../recorded-event.ts'
 import { buildsOf, chainOf, isHeard, type Release } from './chain.ts'
 import type { Records } from './records.ts'
+import { ReleaseExceptions } from './release-exceptions.ts'
 import type { Requirement, Terms, Verdict } from './requirement.ts'
 import { weigh } from './weigh.ts'
 
@@ -22,6 +24,18 @@ export function evaluate<R extends Requirement>(
   requirements: readonly R[],
   terms: Terms<R>,
 ): Evaluation {
+  const exceptions = new ReleaseExceptions(records, asked, requirements, terms)
+  const { verdicts, ...found } = follow(records, asked, requirements, terms, exceptions)
+  return { ...found, verdicts: verdicts.map((each) => exceptions.withEmergency(each)) }
+}
+
+function follow<R extends Requirement>(
+  records: Records,
+  asked: Release,
+  requirements: readonly R[],
+  terms: Terms<R>,
+  exceptions: ReleaseExceptions,
+): Evaluation {
   const ofProvenance = requirements.filter(({ evidence }) =>
     terms.groups.get(evidence)!.kinds?.includes('provenance statement'),
   )
@@ -38,14 +52,10 @@ export function evaluate<R extends Requirement>(
   const along = (release: Release, build?: RecordedEvent, isDerived = false): Evaluation => ({
     release,
     build,
-    verdicts: requirements.map((each) =>
-      weighAll(
-        records,
-        isDerived && !isVouched(build!, each) ? { ...release, commits: [] } : release,
-        each,
-        terms,
-      ),
-    ),
+    verdicts: requirements.map((each) => {
+      const own = isDerived && !isVouched(build!, each) ? { ...release, commits: [] } : release
+      return exceptions.withGrants(weighAll(records, own, each, terms, exceptions), each)
+    }),
   })
   if (builds.length === 0) return along(asked)
   const sourcesOf = ({ facts }: RecordedEvent) => facts!.builtFrom!
@@ -54,6 +64,7 @@ export function evaluate<R extends Requirement>(
   const [newest] = builds as [RecordedEvent]
   if (asked.isPinned) {
     const clause = `the artifact was built from commit ${shortOf(sourcesOf(newest)[0]!)}, not from ${shortOf(asked.commits[0]!)}`
+    // No exception covers this: all other evidence would be about other code.
     const broken = { against: `Provenance says that ${clause}.`, clause, events: [newest] }
     const { verdicts } = along(asked)
     const isBroken = (i: number) => ofProvenance.length === 0 || ofProvenance.includes(requirements[i]!)
@@ -79,6 +90,7 @@ function weighAll<R extends Requirement>(
   release: Release,
   requirement: R,
   terms: Terms<R>,
+  exceptions: ReleaseExceptions,
 ): Verdict {
   const { reporters } = requirement
   const { digests = [], before } = release
@@ -93,11 +105,15 @@ function weighAll<R extends Requirement>(
   const manifests = [...new Set([...(release.manifests ?? []), ...listed])].filter(
     (each) => !digests.includes(each),
   )
-  const of = (each: Release) => weigh(records, chainOf(records, each, reporters), requirement, terms)
+  const of = (each: Release) =>
+    weigh(records, chainOf(records, each, reporters), requirement, terms, exceptions)
   if (manifests.length === 0) return of(release)
   const verdicts = manifests.map((manifest) => of({ ...release, digests: [...digests, manifest] }))
   const failed = verdicts.findIndex(({ against }) => against !== undefined)
-  if (failed < 0) return { events: verdicts.flatMap(({ events }) => events) }
+  if (failed < 0) {
+    const excepted = verdicts.find(({ despite }) => despite !== undefined)
+    return { ...excepted, ...relianceOf(verdicts), events: verdicts.flatMap(({ events }) => events) }
+  }
   const { against, events } = verdicts[failed]!
   if (verdicts.every((each) => each.against === against)) return verdicts[failed]!
   return { against: `For the manifest ${manifests[failed]!.slice(0, 19)}: ${against}`, events }

@@ -1,21 +1,23 @@
 /** Checks the open findings of scans against the limits of a requirement. */
 import { SEVERITIES, type Severity } from '../../capture/evidence/scan.ts'
+import type { Cause } from '../../capture/release-facts.ts'
 import { counted } from '../../platform/text.ts'
+import { relianceOf } from '../declarations/exceptions.ts'
 import type { EvidenceItem } from '../groups.ts'
 import type { RecordedEvent } from '../recorded-event.ts'
 import { firstOfEach, seriesOf } from '../series.ts'
-import type { Requirement, Verdict } from './requirement.ts'
+import { NO_COVER, type ReleaseExceptions, withNotes } from './release-exceptions.ts'
+import type { Cover, Requirement, Verdict } from './requirement.ts'
 
 const CAUSES_SHOWN = 3
 
-/**
- * Such as " It names login, logout and others.", or nothing if the report names no failed test or finding.
- * @param severities of the findings to name
- */
-export function causesOf({ facts }: RecordedEvent, severities?: readonly string[]): string {
-  const names = (facts?.causes ?? [])
-    .filter(({ severity }) => !severities || severities.includes(severity ?? ''))
-    .map(({ name }) => name)
+type Limits = NonNullable<Requirement['findings']>
+
+/** Such as " It names login, logout and others.", or nothing if the report names no failed test or finding. */
+export const causesOf = ({ facts }: RecordedEvent): string => namesOf(facts?.causes ?? [])
+
+function namesOf(causes: readonly Cause[]): string {
+  const names = causes.map(({ name }) => name)
   const more = names.length > CAUSES_SHOWN ? ' and others' : ''
   return names.length === 0 ? '' : ` It names ${names.slice(0, CAUSES_SHOWN).join(', ')}${more}.`
 }
@@ -25,28 +27,46 @@ export function toolOf({ scan, report, series, source }: RecordedEvent): string 
 }
 
 /**
- * Undefined if all is well.
  * @param current the scans in force
  * @param heard all items of the requirement, the newest first
+ * @param met the verdict if the findings are within the limits
  */
 export function checkFindings(
-  { evidence, findings }: Requirement,
+  requirement: Requirement,
   current: readonly EvidenceItem[],
   heard: readonly EvidenceItem[],
-): Verdict | undefined {
-  if (findings === undefined) return undefined
+  met: Verdict,
+  exceptions: ReleaseExceptions | undefined,
+): Verdict {
+  const { evidence, findings } = requirement
+  if (findings === undefined) return met
+  const coverOf = (name: string) => exceptions?.ofFinding(name, requirement) ?? NO_COVER
+  const verdicts: Verdict[] = []
   for (const event of current) {
-    const { scan } = event
-    if (scan === undefined && current.some((other) => hasFindingsOf(event, other))) continue
-    const tool = toolOf(event)
-    const against =
-      scan === undefined
-        ? `The ${evidence} of ${tool} does not count findings by severity.`
-        : tooMany(event, findings)
-    if (against !== undefined) return { against, events: [event] }
+    if (event.scan) verdicts.push(...tooMany(event, findings, coverOf), ...tooManySuppressed(event, findings))
+    else if (!current.some((other) => hasFindingsOf(event, other)))
+      verdicts.push({
+        against: `The ${evidence} of ${toolOf(event)} does not count findings by severity.`,
+        events: [event],
+      })
   }
-  const open = firstOfEach(heard, seriesOf).find(({ isOpenFinding }) => isOpenFinding)
-  return open && { against: `${open.subject} is an open finding that no scan counts.`, events: [open] }
+  for (const open of firstOfEach(heard, seriesOf).filter(({ isOpenFinding }) => isOpenFinding)) {
+    const against = `${open.subject} is an open finding that no scan counts.`
+    const { notes, ...cover } = coverOf(open.subject)
+    verdicts.push(
+      cover.exceptions.length > 0
+        ? { ...cover, despite: against }
+        : withNotes({ against, events: [open] }, notes),
+    )
+  }
+  const all = [met, ...verdicts]
+  return (
+    verdicts.find(({ against }) => against !== undefined) ?? {
+      ...verdicts[0],
+      ...relianceOf(all),
+      events: [...new Set(all.flatMap(({ events }) => events))],
+    }
+  )
 }
 
 /** SonarQube tells first that it has scanned. The node then asks for the findings, and records them as another event. */
@@ -61,20 +81,47 @@ function hasFindingsOf({ index, reporter, source, subject }: RecordedEvent, late
   )
 }
 
-/** A limit also covers the worse severities that have none of their own: `high: 0` forbids critical findings. */
-function tooMany(event: RecordedEvent, limits: Readonly<Record<string, number>>): string | undefined {
+const allowed = (limit: number) => `${limit} ${limit === 1 ? 'is' : 'are'} allowed.`
+
+function tooManySuppressed(event: RecordedEvent, { suppressed: limit }: Limits): Verdict[] {
+  const { suppressed } = event.scan!
+  if (limit === undefined || suppressed <= limit) return []
+  return [
+    {
+      against: `${toolOf(event)} has ${counted(suppressed, 'suppressed finding')}. ${allowed(limit)}`,
+      events: [event],
+    },
+  ]
+}
+
+/** One verdict for each exceeded limit. It also covers the worse severities that have none: `high: 0` forbids critical findings. */
+function tooMany(event: RecordedEvent, limits: Limits, coverOf: (name: string) => Cover): Verdict[] {
   const { severities } = event.scan!
-  let covered: Severity[] = []
-  for (const severity of SEVERITIES) {
-    if (severities[severity] > 0) covered.push(severity)
+  const pending: Severity[] = []
+  return SEVERITIES.flatMap((severity): Verdict | [] => {
+    if (severities[severity] > 0) pending.push(severity)
     const limit = limits[severity]
-    if (limit === undefined) continue
-    const count = covered.reduce((sum, each) => sum + severities[each], 0)
-    if (count > limit) {
-      const found = counted(count, `open ${covered.join(' or ')} finding`)
-      return `${toolOf(event)} has ${found}. ${limit} ${limit === 1 ? 'is' : 'are'} allowed.${causesOf(event, covered)}`
-    }
-    covered = []
-  }
-  return undefined
+    if (limit === undefined) return []
+    const limited = pending.splice(0)
+    const total = limited.reduce((sum, each) => sum + severities[each], 0)
+    if (total <= limit) return []
+    const named = (event.facts?.causes ?? [])
+      .filter((cause) => limited.some((each) => each === cause.severity))
+      .map((cause) => ({ ...cause, ...coverOf(cause.name) }))
+    const covered = named.filter(({ exceptions }) => exceptions.length > 0)
+    const left = total - covered.reduce((sum, { count = 1 }) => sum + count, 0)
+    const sentence = (count: number, causes: readonly Cause[]) =>
+      `${toolOf(event)} has ${counted(count, `open ${limited.join(' or ')} finding`)}${count < total ? ' without an exception' : ''}. ${allowed(limit)}${namesOf(causes)}`
+    if (left <= limit)
+      return {
+        ...relianceOf(covered),
+        events: covered.flatMap(({ events }) => events),
+        despite: sentence(total, named),
+      }
+    const open = named.filter((each) => !covered.includes(each))
+    return withNotes(
+      { against: sentence(left, open), events: [event] },
+      open.flatMap(({ notes }) => notes),
+    )
+  })
 }

@@ -31,3 +31,21 @@ export function whyIneligible(
       : `${person} is not among the approvers`
   return isIn(facts?.nonMembers) ? `${person} is no known member of the repository` : undefined
 }
+
+/** A node names a person who has signed in `LABEL (PROVIDER ID)`. */
+const SIGNED_IN = /^([^()]+) \((\S+ .+)\)$/
+
+/** The same for one credential, also after its holder has changed the label. */
+export function accountOf(reporter: string): string {
+  return normalName(SIGNED_IN.exec(reporter)?.[2] ?? reporter)
+}
+
+/** Whether somebody may be one of these people. Forges and credentials name them differently, so `anna` is `anna@acme.example`. */
+export function isAmong(person: string, people: readonly string[]): boolean {
+  const spellings = (name: string) => [
+    accountOf(name),
+    normalName(SIGNED_IN.exec(name)?.[1] ?? name).replace(/(?<=^\S+)@[^@]+$/, ''),
+  ]
+  const own = spellings(person)
+  return people.flatMap(spellings).some((name) => own.includes(name))
+}

@@ -1,5 +1,6 @@
 /** The recorded events, found by what they are about: a commit, an artifact, a subject, a run, a branch or an alert. */
 import type { EvidenceKind } from '../../capture/declaration.ts'
+import { EXCEPTION_TYPES } from '../../capture/exception-facts.ts'
 import { Commits, commitsOf, shortOf } from '../commits.ts'
 import { type Group, itemsOf } from '../groups.ts'
 import type { RecordedEvent } from '../recorded-event.ts'
@@ -33,7 +34,9 @@ export function isOfChain(event: RecordedEvent): boolean {
       facts?.builtFrom ??
       facts?.isSigned ??
       facts?.manifests ??
-      facts?.run?.command) !== undefined || isKind(event, 'push')
+      facts?.run?.command) !== undefined ||
+    isKind(event, 'push') ||
+    EXCEPTION_TYPES.includes(event.type)
   )
 }
 
@@ -58,6 +61,8 @@ export class Records {
   readonly commandsByRun = new Lists()
   readonly scansByRun = new Lists()
   readonly mergesByBase = new Lists()
+  /** All events about exceptions and emergency releases, in the order of the ledger. */
+  readonly exceptions: RecordedEvent[] = []
   /** Entries before this time were pruned, in ms since 1970. */
   prunedToMs: number | undefined
   readonly #byCommit = new Lists()
@@ -86,6 +91,7 @@ export class Records {
       if (facts?.run?.command) this.commandsByRun.add(facts.run.id, event)
       if (event.evidence?.some(({ kind, isOnlyAgainst }) => kind === 'security scan' && !isOnlyAgainst))
         this.scansByRun.add(facts?.run?.id, event)
+      if (EXCEPTION_TYPES.includes(event.type)) this.exceptions.push(event)
       if (this.isMerge(event)) this.mergesByBase.add(baseOf(event), event)
     }
   }

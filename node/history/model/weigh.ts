@@ -1,16 +1,19 @@
 /** Whether the evidence on one chain meets one requirement. */
 import { counted } from '../../platform/text.ts'
 import { commitsOf } from '../commits.ts'
+import { relianceOf } from '../declarations/exceptions.ts'
 import { type EvidenceItem, evidenceIn } from '../groups.ts'
 import type { RecordedEvent } from '../recorded-event.ts'
 import { ReportFiles, whyOverwritten } from '../report-files.ts'
-import { filesOf, inForce, seriesOf } from '../series.ts'
+import { filesOf, firstOfEach, inForce, seriesOf } from '../series.ts'
 import { countPeople } from './approvals.ts'
 import { type Chain, isHeard } from './chain.ts'
 import { failedCommand } from './commands.ts'
 import { isIn } from './environments.ts'
+import { whyLapsed } from './exceptions.ts'
 import { causesOf, checkFindings, toolOf } from './findings.ts'
 import { digestsOf, inTimeOrder, isKind, type Records } from './records.ts'
+import type { ReleaseExceptions } from './release-exceptions.ts'
 import { isByPeople, isOlder, type Requirement, type Terms, type Verdict } from './requirement.ts'
 
 const isFor = ({ isOnlyAgainst }: EvidenceItem) => !isOnlyAgainst
@@ -20,6 +23,7 @@ export function weigh<R extends Requirement>(
   chain: Chain,
   requirement: R,
   terms: Terms<R>,
+  exceptions?: ReleaseExceptions,
 ): Verdict {
   const { evidence, reporters, notBy, environment, rules, withinDays } = requirement
   const { groups, nowMs, daysOf, ignores, whyUnverified } = terms
@@ -65,6 +69,8 @@ export function weigh<R extends Requirement>(
     : (failedIn(evidence, current) ?? { events: current.filter(isFor) })
   if (verdict.against !== undefined) return verdict
   const [overwriting] = current.flatMap((item) => files.overwriting(item, group) ?? [])
+  const decisions = newestDecisions(verdict.events as EvidenceItem[])
+  const met = { ...verdict, ...relianceOf(decisions.map(({ facts }) => facts?.reliance)) }
   return (
     // However many people count, no report may have failed.
     failedIn(
@@ -74,9 +80,27 @@ export function weigh<R extends Requirement>(
     (overwriting && sentence(whyOverwritten(overwriting, evidence), overwriting)) ??
     failedCommand(records, chain, current, reporters) ??
     tooOld(verdict.events as EvidenceItem[]) ??
-    checkFindings(requirement, current, heard) ??
-    verdict
+    lapsedIn(records, decisions, nowMs) ??
+    checkFindings(requirement, current, heard, met, exceptions)
   )
+}
+
+/** Of each gate, on whichever machine it has run. That a signature was verified does not depend on any exception. */
+function newestDecisions(items: readonly EvidenceItem[]): EvidenceItem[] {
+  return firstOfEach(
+    items.filter(({ type, kind }) => type === 'gate.passed' && kind !== 'verified provenance statement'),
+    ({ reporter, series }) => JSON.stringify([reporter, series]),
+  )
+}
+
+/** A decision does not outlive what it has relied on. */
+function lapsedIn(records: Records, decisions: readonly EvidenceItem[], nowMs: number): Verdict | undefined {
+  for (const decision of decisions) {
+    const why = whyLapsed(decision.facts?.reliance ?? {}, records.exceptions, nowMs)
+    if (why !== undefined)
+      return { against: `The gate passed in entry ${decision.index}, but ${why}.`, events: [decision] }
+  }
+  return undefined
 }
 
 /** Whoever may record a decision can write anything into it, so the provenance that it cites must be there. */

@@ -4,9 +4,11 @@ import { randomBytes } from 'node:crypto'
 import { errorCode } from '../../../../src/errors.ts'
 import { formatInstant, type JsonObject } from '../../../../src/json.ts'
 import { type AsOf, asOfSentence, asOfText } from '../../../../src/light/view-age.ts'
+import { EXCEPTION_TYPES } from '../../../capture/exception-facts.ts'
 import { printJson, printText } from '../../../cli/output.ts'
 import { passphraseFor } from '../../../cli/passphrase.ts'
 import { printAge } from '../../../cli/print-age.ts'
+import { whyLapsed } from '../../../history/model/exceptions.ts'
 import type { RecordedEvent } from '../../../history/recorded-event.ts'
 import { OperationError } from '../../../platform/operation-error.ts'
 import { factSheet, table } from '../../../platform/text.ts'
@@ -23,6 +25,7 @@ import {
 } from '../permit.ts'
 import { isAuthentic, type KeyPlace, macOf, newPermitKey, ownPermitKey } from '../permit-keys.ts'
 import { eventOf } from '../record.ts'
+import { DECISION_TYPES } from '../recorded-decision.ts'
 import { openLog, readingOf, warnIfIncomplete } from './open-log.ts'
 import type { LogOptions } from './options.ts'
 
@@ -44,10 +47,12 @@ interface UseOptions extends LogOptions, KeyPlace {
 const DECISION_DAYS = 1
 /** A permit is valid for up to a day, and the decision that it names has to be among what is read. */
 const USE_DAYS = DECISION_DAYS + 1
-const TYPES = ['gate.passed', 'gate.refused', ...Object.values(PERMIT_TYPES)]
+const TYPES: readonly string[] = [...DECISION_TYPES, ...Object.values(PERMIT_TYPES)]
 const WANTED = {
   withData: TYPES,
-  selection: { wants: ({ type }: { readonly type: string }) => TYPES.includes(type) },
+  selection: {
+    wants: ({ type }: { readonly type: string }) => TYPES.includes(type) || EXCEPTION_TYPES.includes(type),
+  },
 }
 
 export async function issue(options: IssueOptions): Promise<void> {
@@ -84,6 +89,11 @@ export async function issue(options: IssueOptions): Promise<void> {
 }
 
 function checkStands(decision: RecordedEvent, events: readonly RecordedEvent[]): void {
+  const lapsed = whyLapsed(decision.facts?.reliance ?? {}, events, events.at(-1)!.recordedMs)
+  if (lapsed !== undefined) {
+    const message = `The gate passed in entry ${decision.index}, but ${lapsed}. Run the gate again: qat gate`
+    throw new OperationError('refused', message, { index: decision.index })
+  }
   const refused = refusedAfter(decision, events)
   if (!refused) return
   const message = `The gate has since refused ${decision.subject}, in entry ${refused.index}. Run the gate again: qat gate`
