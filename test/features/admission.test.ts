@@ -5,6 +5,7 @@ import { writeFile } from 'node:fs/promises'
 import { request } from 'node:https'
 import type { FastifyInstance } from 'fastify'
 import { pino } from 'pino'
+import type { Reliance } from '../../node/capture/exception-facts.ts'
 import { Admission } from '../../node/features/gate/admission.ts'
 import { answerOf, readReview } from '../../node/features/gate/admission-review.ts'
 import { createAdmissionServer } from '../../node/features/gate/admission-server.ts'
@@ -110,13 +111,13 @@ const AS_OF = asOf({ size: 9, signedMs: 0 }, 3_000)
 
 describe('the admission of images', () => {
   /** A gate that lets pass what the ledger has let pass. */
-  function create() {
+  function create(mode: 'enforce' | 'warn' = 'enforce', reliance: Reliance = {}) {
     const state = { passed: new Set<string>(), rounds: [] as number[], now: 0, isDown: false }
     const digestOf = ({ event }: Question) => String((event.data as JsonObject).artifact)
     const judge = (question: Question): Judged[] => {
       const need = RULES.workloads[0]!.needs[0]!
       const isPassed = state.passed.has(digestOf(question))
-      return [{ need, events: [], ...(!isPassed && { against: 'No passed gate is recorded.' }) }]
+      return [{ need, events: [], ...reliance, ...(!isPassed && { against: 'No passed gate is recorded.' }) }]
     }
     const gate = {
       read: async () => {},
@@ -133,9 +134,13 @@ describe('the admission of images', () => {
         })
       },
     }
-    const rules = { rules: RULES, file: { name: 'admission.yaml', sha256: '' } }
+    const record = async (events: readonly JsonObject[]) => {
+      if (state.isDown) throw new Error('The node does not answer.')
+      return events.map((event) => ({ event, id: '', index: state.rounds.push(1) }))
+    }
+    const rules = { rules: { ...RULES, mode }, file: { name: 'admission.yaml', sha256: '' } }
     const clock = { now: () => state.now }
-    const admission = new Admission({ gate, rules, source: 'https://k8s.example', clock })
+    const admission = new Admission({ gate, record, rules, source: 'https://k8s.example', clock })
     const review = (...images: string[]) => admission.review({ images, isTrial: false })
     return { state, admission, review }
   }
@@ -175,6 +180,36 @@ describe('the admission of images', () => {
     assert.equal(state.rounds.length, before + 3)
   })
 
+  it('never reuses an admission by an exception, even if its own clock stands still', async () => {
+    const granted = {
+      entry: 1,
+      subject: APP,
+      evidence: 'passed gate',
+      grantedBy: 'security',
+      reason: 'Outage',
+      endMs: 9,
+    }
+    const { state, review } = create('enforce', { exceptions: [granted] })
+    state.passed.add(DIGEST)
+    assert.match((await review(APP)).warnings[0]!, /relies on the exception in entry 1/)
+    state.isDown = true
+    await assert.rejects(review(APP), /does not answer/)
+  })
+
+  it('admits an image without rules in warning mode, once that is recorded', async () => {
+    const { state, admission, review } = create('warn')
+    const images = [`other.example/app@${DIGEST}`, 'other:1', 'no image']
+    state.isDown = true
+    assert.equal((await admission.review({ images, isTrial: true })).warnings.length, 3)
+    for (const image of images) await assert.rejects(review(image), /does not answer/)
+    state.isDown = false
+    for (const { isAllowed } of await Promise.all([review(...images), review(...images)]))
+      assert.ok(isAllowed)
+    assert.equal(state.rounds.length, 3)
+    // Its workload enforces the rules.
+    assert.equal((await review('registry.example/app:1')).isAllowed, false)
+  })
+
   it('does not take what is about another image of the same name, or does not say which', async () => {
     const place = { index: 0, seal: 0, recordedMs: 0, submitter: 'ci' }
     const data = { policy: { name: 'gate.yaml' } }
@@ -185,7 +220,13 @@ describe('the admission of images', () => {
         new Judge(events, RULES).judge(recordedEvent(event, { ...place, index: 1 }), workload)
       const gate = { read: async () => {}, expect, decide: () => assert.fail(), asOf: AS_OF }
       const rules = { rules: RULES, file: { name: 'admission.yaml', sha256: '' } }
-      const admission = new Admission({ gate, rules, source: '/k8s', clock: { now: () => 0 } })
+      const admission = new Admission({
+        gate,
+        record: gate.decide,
+        rules,
+        source: '/k8s',
+        clock: { now: () => 0 },
+      })
       return (await admission.review({ images: [APP], isTrial: true })).isAllowed
     }
     assert.equal(await isAllowed(said('registry.example/app')), false)
@@ -234,7 +275,13 @@ describe('the admission of images', () => {
   })
 
   it('answers as the API server expects', () => {
-    const answer = answerOf('1', { isAllowed: false, message: 'No.', entries: [4, 5], asOf: AS_OF })
+    const answer = answerOf('1', {
+      isAllowed: false,
+      message: 'No.',
+      warnings: [],
+      entries: [4, 5],
+      asOf: AS_OF,
+    })
     assert.deepEqual(answer, {
       apiVersion: 'admission.k8s.io/v1',
       kind: 'AdmissionReview',
@@ -275,7 +322,7 @@ describe('the server for the admission of images', () => {
       async review({ images }: { readonly images: readonly string[] }) {
         asked.push(images)
         if (images.includes('down')) throw new FormatError('bad-block', 'The ledger is not valid.')
-        return { isAllowed: true, message: '', entries: [7], asOf: AS_OF }
+        return { isAllowed: true, message: '', warnings: [], entries: [7], asOf: AS_OF }
       },
     }
     app = createAdmissionServer({ admission, tls, meters: createMeters({}), logger })

@@ -11,7 +11,8 @@ import { freePorts } from './free-ports.ts'
 
 export interface ApiServer {
   readonly url: string
-  readonly token: string
+  /** The file with which programs reach it. */
+  readonly kubeconfig: string
   call(method: string, place: string, body?: unknown): Promise<Reply>
   close(): Promise<void>
 }
@@ -19,6 +20,8 @@ export interface ApiServer {
 export interface Reply {
   readonly status: number
   readonly body: Json
+  /** What kubectl would print as warnings. */
+  readonly warning: string | undefined
 }
 
 const TOKEN = 'a-token-of-the-cluster'
@@ -36,7 +39,7 @@ export async function startApiServer(
     const args = Object.entries(settings).map(([name, value]) => `--${name}=${value}`)
     running.push(spawn(program, args, { stdio: 'ignore' }))
   }
-  await writeFile(path('tokens.csv'), `${TOKEN},ada,1\n`)
+  await writeFile(path('tokens.csv'), `${TOKEN},ada,1,system:masters\n`)
   const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 })
   await writeFile(path('accounts.pem'), privateKey.export({ type: 'pkcs1', format: 'pem' }))
   const ports = await freePorts(3)
@@ -73,7 +76,11 @@ export async function startApiServer(
           let text = ''
           answer.setEncoding('utf8').on('data', (part) => (text += part))
           answer.once('end', () =>
-            resolve({ status: answer.statusCode!, body: text.startsWith('{') ? JSON.parse(text) : text }),
+            resolve({
+              status: answer.statusCode!,
+              body: text.startsWith('{') ? JSON.parse(text) : text,
+              warning: answer.headers.warning,
+            }),
           )
         },
       )
@@ -94,5 +101,13 @@ export async function startApiServer(
     await close()
     throw error
   }
-  return { url: `https://127.0.0.1:${port}`, token: TOKEN, call, close }
+  const [url, kubeconfig] = [`https://127.0.0.1:${port}`, path('kubeconfig')]
+  const access = {
+    clusters: [{ name: 'test', cluster: { server: url, 'insecure-skip-tls-verify': true } }],
+    users: [{ name: 'ada', user: { token: TOKEN } }],
+    contexts: [{ name: 'test', context: { cluster: 'test', user: 'ada' } }],
+    'current-context': 'test',
+  }
+  await writeFile(kubeconfig, JSON.stringify(access), { mode: 0o600 })
+  return { url, kubeconfig, call, close }
 }

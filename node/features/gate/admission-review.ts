@@ -21,6 +21,8 @@ export interface Review {
 export interface Verdict {
   readonly isAllowed: boolean
   readonly message: string
+  /** About images that run only in warning mode, by an exception or as an emergency release. kubectl prints them. */
+  readonly warnings: readonly string[]
   /** The places of the decisions in the ledger. */
   readonly entries: readonly number[]
   readonly asOf: AsOf
@@ -46,13 +48,14 @@ export function readReview(body: Uint8Array, bytesMax: number): Review {
   return { uid: text(request.uid, '"uid"', 256), images: added, isTrial: request.dryRun === true }
 }
 
-export function answerOf(uid: string, { isAllowed, message, entries, asOf }: Verdict): JsonObject {
+export function answerOf(uid: string, { isAllowed, message, warnings, entries, asOf }: Verdict): JsonObject {
   return {
     ...API,
     response: {
       uid,
       allowed: isAllowed,
       ...(!isAllowed && { status: { code: 403, reason: 'Forbidden', message } }),
+      ...(warnings.length > 0 && { warnings: [...warnings] }),
       // In the audit log of the cluster.
       auditAnnotations: { ...(entries.length > 0 && { entries: entries.join(',') }), asOf: asOfText(asOf) },
     },

@@ -3,15 +3,18 @@
  * hardly longer than one.
  */
 
+import { relianceOf } from '../../history/declarations/exceptions.ts'
+import { relianceClauses } from '../../history/model/exceptions.ts'
 import { BoundedMap } from '../../platform/bounded-map.ts'
 import type { Clock } from '../../platform/clock.ts'
 import { SerialQueue } from '../../platform/serial-queue.ts'
-import { counted } from '../../platform/text.ts'
+import { counted, printable } from '../../platform/text.ts'
 import type { Review, Verdict } from './admission-review.ts'
 import { askAbout, type Decision, type Gate, type Question } from './gate.ts'
-import { workloadOf } from './gate-rules.ts'
-import { readImage } from './images.ts'
-import type { Judged } from './judge.ts'
+import { type Workload, workloadOf } from './gate-rules.ts'
+import { INVALID_NAME, readImage } from './images.ts'
+import { type Judged, outcomeOf } from './judge.ts'
+import { eventOf, type RecordEvents } from './record.ts'
 import type { LoadedRules } from './rules-file.ts'
 
 /** So long a decision holds, unless the ledger has something newer that changes it. */
@@ -42,11 +45,21 @@ interface Waiting {
 
 interface Answer {
   readonly against?: string | undefined
+  readonly warning?: string | undefined
   readonly entry?: number
+}
+
+/** An image to which the rules cannot be applied. */
+interface Unjudged {
+  readonly subject: string
+  readonly lacks: string
+  readonly against: string
+  readonly workload?: Workload | undefined
 }
 
 interface AdmissionOptions {
   readonly gate: Pick<Gate, 'decide' | 'expect' | 'read' | 'asOf'>
+  readonly record: RecordEvents
   readonly rules: LoadedRules
   /** The cluster, as a URI. All replicas have the same one: a gate does not take its own answers as evidence. */
   readonly source: string
@@ -56,6 +69,7 @@ interface AdmissionOptions {
 export class Admission {
   readonly #options: AdmissionOptions
   readonly #decided = new BoundedMap<string, Decided>(DECISIONS_MAX)
+  readonly #warned = new BoundedMap<string, { atMs: number; entry: Promise<number> }>(DECISIONS_MAX)
   /** Questions that the ledger is asked now. */
   readonly #pending = new Map<string, Promise<Decision>>()
   /** Those that come next. */
@@ -83,6 +97,8 @@ export class Admission {
         ...reasons.slice(0, REASONS_MAX),
         ...(more > 0 ? [`${counted(more, 'more image')} may not run.`] : []),
       ].join(' '),
+      // The API server drops a warning with a control character.
+      warnings: answers.flatMap(({ warning }) => warning ?? []).map(printable),
       entries: answers.flatMap(({ entry }) => entry ?? []),
       asOf: this.#options.gate.asOf,
     }
@@ -90,28 +106,74 @@ export class Admission {
 
   async #answer(reference: string, turn: number, isTrial: boolean): Promise<Answer> {
     const image = readImage(reference)
-    if (!image) return { against: `${JSON.stringify(reference.slice(0, 200))} is no reference to an image.` }
+    if (!image) {
+      const against = `${JSON.stringify(reference.slice(0, 200))} is no reference to an image.`
+      return this.#answerUnjudged({ subject: INVALID_NAME, lacks: 'image reference', against }, isTrial)
+    }
     const { name, digest } = image
-    if (digest === undefined)
-      return { against: `${reference} has no digest, so it could be any image. Write it as ${name}@sha256:…` }
     const { rules, source, clock } = this.#options
     const workload = workloadOf(name, rules.rules)
-    if (!workload)
-      return { against: `${rules.file.name} has no workload for ${name}. Add it to the subjects of one.` }
-    const key = `${name}@${digest}`
-    const known = this.#decided.get(key)
-    const now = clock.now()
-    if (known && now - known.atMs < DECISION_MS) {
-      const expected = whyNot(key, this.#options.gate.expect(known.question, now))
-      if (expected === whyNot(key, known.decision.judged)) return answerFor(key, known.decision)
+    if (digest === undefined) {
+      const against = `${reference} has no digest, so it could be any image. Write it as ${name}@sha256:…`
+      return this.#answerUnjudged({ subject: reference, lacks: 'image digest', against, workload }, isTrial)
     }
+    const key = `${name}@${digest}`
+    if (!workload) {
+      const against = `${rules.file.name} has no workload for ${name}. Add it to the subjects of one.`
+      return this.#answerUnjudged({ subject: key, lacks: 'workload', against }, isTrial)
+    }
+    const known = this.#decided.get(key)
+    if (known && clock.now() - known.atMs < DECISION_MS && this.#holds(known))
+      return withEntry(answerFor(key, known.decision.judged), known.decision.index)
     const question = {
       // The name alone would also find what is about older images.
       event: await askAbout({ subject: key, artifact: digest, source }, rules),
       workload,
     }
-    if (isTrial) return { against: whyNot(key, this.#options.gate.expect(question, now)) }
-    return answerFor(key, await (this.#pending.get(key) ?? this.#decide(key, question, turn)))
+    if (isTrial) return answerFor(key, this.#expect(question))
+    const { judged, index } = await (this.#pending.get(key) ?? this.#decide(key, question, turn))
+    return withEntry(answerFor(key, judged), index)
+  }
+
+  /**
+   * An admission by an exception or an emergency release is never reused. Only a new entry shows the time of an idle ledger, and
+   * that the node withholds no withdrawal.
+   */
+  #holds({ question, decision: { judged } }: Decided): boolean {
+    const expected = this.#expect(question)
+    const isByException = outcomeOf(judged) !== 'refused' && reliedOn([...judged, ...expected]) !== ''
+    return !isByException && judged.every(({ against }, i) => against === expected[i]!.against)
+  }
+
+  #expect(question: Question): readonly Judged[] {
+    const { gate, clock } = this.#options
+    const { time, lastBlock = time } = gate.asOf
+    return gate.expect(question, Math.max(clock.now(), Date.parse(lastBlock)))
+  }
+
+  async #answerUnjudged(image: Unjudged, isTrial: boolean): Promise<Answer> {
+    const { against, workload } = image
+    const { rules, clock } = this.#options
+    if (!(workload?.needs ?? [rules.rules]).every(({ mode }) => mode === 'warn')) return { against }
+    const answer = { warning: `The gate would refuse this: ${against}` }
+    if (isTrial) return answer
+    const key = `${image.subject} ${against}`
+    let known = this.#warned.get(key)
+    if (!known || clock.now() - known.atMs >= DECISION_MS) {
+      known = { atMs: clock.now(), entry: this.#recordWarning(image) }
+      this.#warned.set(key, known)
+      known.entry.catch(() => this.#warned.delete(key))
+    }
+    return withEntry(answer, await known.entry)
+  }
+
+  async #recordWarning({ subject, lacks, against }: Unjudged): Promise<number> {
+    const { record, rules, source } = this.#options
+    const needs = [{ phase: 'deploy', evidence: lacks, met: false, against, mode: 'warn', entries: [] }]
+    const [recorded] = await record([
+      await eventOf('gate.warned', subject, { policy: rules.file, needs }, source),
+    ])
+    return recorded!.index
   }
 
   #decide(key: string, question: Question, turn: number): Promise<Decision> {
@@ -163,15 +225,22 @@ export class Admission {
   }
 }
 
-function answerFor(image: string, { judged, index }: Decision): Answer {
-  const against = whyNot(image, judged)
-  return {
-    entry: index,
-    ...(against !== undefined && { against: `${against} The decision is entry ${index}.` }),
-  }
+function answerFor(image: string, judged: readonly Judged[]): Answer {
+  const reasons = judged.flatMap(({ against }) => against ?? []).join(' ')
+  if (outcomeOf(judged) === 'refused') return { against: `${image} may not run: ${reasons}` }
+  const relied = reliedOn(judged)
+  const warnings = [
+    ...(reasons === '' ? [] : [`The gate would refuse ${image}: ${reasons}`]),
+    ...(relied === '' ? [] : [`${image} relies on ${relied}.`]),
+  ]
+  return warnings.length > 0 ? { warning: warnings.join(' ') } : {}
 }
 
-function whyNot(image: string, judged: readonly Judged[]): string | undefined {
-  const reasons = judged.flatMap(({ against }) => against ?? [])
-  return reasons.length === 0 ? undefined : `${image} may not run: ${reasons.join(' ')}`
+function reliedOn(judged: readonly Judged[]): string {
+  return relianceClauses(relianceOf(judged)).join('; ')
+}
+
+function withEntry({ against, warning }: Answer, entry: number): Answer {
+  const cited = (text: string | undefined) => text && `${text} The decision is entry ${entry}.`
+  return { against: cited(against), warning: cited(warning), entry }
 }

@@ -17,6 +17,8 @@ export interface Image {
 const REFERENCE =
   /^(?<name>(?:(?:[\w.-]+|\[[\da-f:]+\])(?::\d+)?\/)?[\da-z_.-]+(?:\/[\da-z_.-]+)*)(?::[\w.-]{1,128})?(?:@(?<digest>sha256:[0-9a-f]{64}))?$/
 const REFERENCE_CHARS_MAX = 500
+/** Stands in records for a reference that cannot be read. */
+export const INVALID_NAME = '(invalid reference)'
 
 /** Undefined if it is no reference to an image. */
 export function readImage(reference: string): Image | undefined {

@@ -64,7 +64,7 @@ export async function serve(options: ServeOptions): Promise<void> {
     let log = await openLog(logOptions, wantedOf(days, groups, withData), (notice) =>
       unbounded.warn({}, notice),
     )
-    let admission = new Admission({ gate: new Gate(log, rules), rules, source, clock })
+    let admission = new Admission({ gate: new Gate(log, rules), record: log.record, rules, source, clock })
     const lookAtRules = followRules({
       path: options.policy,
       trustedRoot: options.trustedRoot,
@@ -82,7 +82,7 @@ export async function serve(options: ServeOptions): Promise<void> {
         days = needed
         groups = all
         withData = data
-        admission = new Admission({ gate: new Gate(log, rules), rules, source, clock })
+        admission = new Admission({ gate: new Gate(log, rules), record: log.record, rules, source, clock })
       },
     })
     const meters = createMeters({})
