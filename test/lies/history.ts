@@ -119,6 +119,7 @@ async function writeFiles(ledger: Ledger): Promise<void> {
   await write('AWS_KEYS', key.list)
   await write('collected', '{"type":"request"}\n')
   await write('LOG', '{"type":"request"}\n{"type":"inserted"}\n')
+  await write('RUNNING', IMAGE)
   await write('RULES', JSON.stringify(RULES))
   await write('CONTROLS', JSON.stringify(CONTROLS))
   await certify(ledger.path(''), 'gate', 365)

@@ -76,6 +76,11 @@ export const VERDICT_CASES: readonly Case[] = [
     admits: ({ allowed }: JsonObject) => !allowed,
   },
   {
+    line: 'gate snapshot --environment production --rules RULES RUNNING',
+    ...{ token: 'PIPELINE', writes: true, isDated: true, honest: [1, /"refused".*ended with/] },
+    result: members('passed', 'images'),
+  },
+  {
     line: 'permit issue --decision OVERRULED --deployer d --target production --kem-key DEPLOYER_JWK',
     ...{ token: 'PIPELINE', writes: true, honest: [1, /has since refused/], result: members('subject') },
   },

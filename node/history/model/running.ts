@@ -2,9 +2,9 @@
  * What runs in an environment, as `qat gate snapshot` records it. Every snapshot lists all images without a pass, so readers need
  * no earlier one. Other images are listed when they change, and in a full snapshot.
  */
-import { FormatError } from '../../../src/errors.ts'
 import { array, count, instant, type Json, object, oneOf, text, texts } from '../../../src/json.ts'
 import type { RecordedEvent } from '../recorded-event.ts'
+import { readData } from './read-data.ts'
 
 /** Its subject is the environment. Readers need its `data`. */
 export const SNAPSHOT = 'snapshot.taken'
@@ -86,9 +86,8 @@ export function lacksPass({ verdict, change }: RunningImage): boolean {
 
 /** Undefined if the event is no valid part of a snapshot. */
 export function readSnapshotPart<Event extends RecordedEvent>(event: Event): SnapshotPart<Event> | undefined {
-  const { type, data, index } = event
-  if (type !== SNAPSHOT || !data) return undefined
-  try {
+  if (event.type !== SNAPSHOT) return undefined
+  return readData(event, (data) => {
     const read = {
       event,
       asked: count(data.asked, '"asked"'),
@@ -100,11 +99,8 @@ export function readSnapshotPart<Event extends RecordedEvent>(event: Event): Sna
       images: array(data.results, '"results"', 0, SNAPSHOT_LIMITS.images).map(readRunningImage),
     }
     const { asked, base = -1, part, parts } = read
-    return base < asked && asked < index && part >= 1 && part <= parts ? read : undefined
-  } catch (error) {
-    if (error instanceof FormatError) return undefined
-    throw error
-  }
+    return base < asked && asked < event.index && part >= 1 && part <= parts ? read : undefined
+  })
 }
 
 function readRunningImage(value: Json): RunningImage {

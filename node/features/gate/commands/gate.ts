@@ -4,6 +4,7 @@ import { hostName, oidcOption, timeoutOption, wholeNumber, withMainOptions } fro
 import { OperationError } from '../../../platform/operation-error.ts'
 import { type AskOptions, addLogOptions, answerByExit, type CoverageOptions } from './options.ts'
 import type { ServeOptions } from './serve.ts'
+import type { SnapshotOptions } from './snapshot.ts'
 
 const EXAMPLES = `
 Examples:
@@ -73,6 +74,7 @@ export function addGateCommand(program: Command): void {
       await showCoverage(optionsOf<CoverageOptions>(command))
     })
   addServeCommand(gate, program)
+  addSnapshotCommand(gate, program)
 }
 
 const SERVE_EXAMPLES = `
@@ -103,6 +105,42 @@ function addServeCommand(gate: Command, program: Command): void {
     .action(async (_options, command: Command) => {
       const { serve } = await import('./serve.ts')
       await serve(optionsOf<ServeOptions>(command))
+    })
+}
+
+const SNAPSHOT_EXAMPLES = `
+Examples:
+  kubectl get pods -A -o json | qat gate snapshot --environment production \\
+    --rules admission.yaml --ignore "kube-system/*" -
+  qat gate snapshot --environment production images.txt
+
+Each line of a list is NAME@sha256:DIGEST, or a name and a digest. Each image is
+judged as by "qat gate serve", so its name is a subject of the gate rules.
+
+The exit code is 0 if all images have a pass, and 1 if not. Any other code means
+that there is no result. See docs/integrations/kubernetes.md.
+`
+
+function addSnapshotCommand(gate: Command, program: Command): void {
+  const snapshot = gate
+    .command('snapshot')
+    .description('record what runs, and find images without a pass')
+    .argument('<file>', 'a list of pods, or of names and digests; "-" for standard input')
+    .requiredOption('--environment <name>', 'where they run; use one name for each cluster')
+    .option(
+      '--ignore <pattern>',
+      'record images that match NAMESPACE/NAME without judging them; repeatable',
+      (value: string, earlier: string[] = []) => [...earlier, value],
+    )
+    .option('--source <uri>', 'name of the cluster, as for "qat gate serve" (default: /environments/NAME)')
+  withRules(withMainOptions(snapshot, program))
+    .option('--key <file>', 'private key that signs the snapshot, instead of the node')
+    .addOption(oidcOption())
+    .addOption(timeoutOption(30))
+    .addHelpText('after', SNAPSHOT_EXAMPLES)
+    .action(async (file: string, _options, command: Command) => {
+      const { snapshot } = await import('./snapshot.ts')
+      await answerByExit(() => snapshot(file, optionsOf<SnapshotOptions>(command)))
     })
 }
 
