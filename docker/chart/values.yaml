@@ -28,6 +28,26 @@ nodes: {}
 #     env: {}
 observers: {}
 
+# A job that records which images run in this cluster, with or without nodes. See docs/integrations/kubernetes.md.
+snapshot:
+  # Such as "production". Without it, there is no job.
+  environment: ""
+  # The cluster as a URI, as the admission webhook names it.
+  source: ""
+  # The URL of a node.
+  rpc: ""
+  schedule: "0 * * * *"
+  # Images that are recorded but not judged, as patterns of NAMESPACE/IMAGE, such as "kube-system/registry.k8s.io/*".
+  ignore: []
+  # Has the gate rules as "admission.yaml", and the trust policy as "ledger.policy". Its files appear in /etc/gate.
+  configMap: gate
+  # The file in it with Sigstore's trusted root, if the rules name the identity of a signer.
+  trustedRoot: ""
+  # Has a token of the role "gate" as "token".
+  secret: gate
+  # Variables of the process, such as NODE_EXTRA_CA_CERTS.
+  env: {}
+
 image:
   repository: quantum-audit-trail
   # The version of the chart, unless you give a tag or, with the "@", a digest such as "@sha256:…".

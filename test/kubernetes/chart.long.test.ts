@@ -101,7 +101,8 @@ describe('the Helm chart', function () {
   it('has the version of the package, and passes its linter', async () => {
     const { version, appVersion } = parse(readFileSync(join(CHART, 'Chart.yaml'), 'utf8'))
     assert.deepEqual([version, appVersion], [VERSION, VERSION])
-    for (const given of [values, readers]) {
+    const job = ['--set', 'snapshot.environment=live,snapshot.source=/k8s,snapshot.rpc=http://ledger:8480']
+    for (const given of [values, readers, job, [...values, ...job]]) {
       const { code, output } = await helm.run(['lint', '--strict', CHART, ...given])
       assert.equal(code, 0, output)
     }
@@ -147,6 +148,8 @@ describe('the Helm chart', function () {
       [['--set', 'nodes.alpha.newUntil=tomorrow'], /newUntil/],
       [['--set', 'replicas=3'], /replicas/],
       [['--set', 'observers.replicas=3'], /genesisId/],
+      [['--set', 'snapshot.environment=production'], /snapshot\.source/],
+      [['--set', 'snapshot.rpc=https://audit.example'], /snapshot\.environment/],
       [readers, /either nodes or observers/],
     ] as const) {
       const { code, output } = await helm.run(['template', 'ledger', CHART, ...values, ...wrong])
@@ -162,16 +165,8 @@ describe('the Helm chart', function () {
       const manager = await findProgram('kube-controller-manager')
       server = manager && (await startApiServer(path, { 'disable-admission-plugins': 'ServiceAccount' }))
       if (!manager || !server) return this.skip()
-      const { url, token } = server
-      const access = {
-        clusters: [{ name: 'test', cluster: { server: url, 'insecure-skip-tls-verify': true } }],
-        users: [{ name: 'ada', user: { token } }],
-        contexts: [{ name: 'test', context: { cluster: 'test', user: 'ada' } }],
-        'current-context': 'test',
-      }
-      await writeFile(path('access.yaml'), stringify(access))
       const options = ['--controllers=statefulset-controller', '--leader-elect=false', '--secure-port=0']
-      controller = spawn(manager.path, [`--kubeconfig=${path('access.yaml')}`, ...options], {
+      controller = spawn(manager.path, [`--kubeconfig=${server.kubeconfig}`, ...options], {
         stdio: 'ignore',
       })
     })
@@ -189,7 +184,7 @@ describe('the Helm chart', function () {
       const namespace = { metadata: { name: 'audit', labels } }
       assert.equal((await call('POST', '/api/v1/namespaces', namespace)).status, 201)
       const run = async (...args: string[]) => {
-        const options = ['--namespace', 'audit', '--kubeconfig', path('access.yaml')]
+        const options = ['--namespace', 'audit', '--kubeconfig', server!.kubeconfig]
         const { code, output } = await helm.run([...args, ...options])
         assert.equal(code, 0, output)
         assert.doesNotMatch(output, /warning|unknown field/i)

@@ -1,6 +1,8 @@
-{{- if eq (empty .Values.nodes) (empty .Values.observers) }}
-{{- fail "A release has either nodes or observers. Give one of them in the values." }}
+{{- $serves := or .Values.nodes .Values.observers }}
+{{- if or (and .Values.nodes .Values.observers) (not (or $serves (.Values.snapshot).environment)) }}
+{{- fail "A release has either nodes or observers, or only a snapshot. Give one of them in the values." }}
 {{- end }}
+{{- if $serves }}
 apiVersion: v1
 kind: Service
 metadata:
@@ -52,5 +54,6 @@ metadata:
 automountServiceAccountToken: false
 {{- else if .annotations }}
 {{- fail "serviceAccount.annotations needs serviceAccount.create. Annotate an existing account yourself." }}
+{{- end }}
 {{- end }}
 {{- end }}

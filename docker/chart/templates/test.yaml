@@ -1,3 +1,4 @@
+{{- if or .Values.nodes .Values.observers }}
 {{- $tls := hasKey ((.Values.observers | default dict).env | default dict) "QAT_TLS_CERT" }}
 {{- range $name, $node := .Values.nodes }}
 {{- $tls = hasKey (fromYaml (include "settings" (list $ $name))).rpc "tls" }}
@@ -38,3 +39,4 @@ spec:
       secret: { secretName: {{ .Release.Name }}-test }
     - name: tmp
       emptyDir: { medium: Memory, sizeLimit: 16Mi }
+{{- end }}
