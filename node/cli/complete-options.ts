@@ -29,7 +29,7 @@ export function addQuestionOptions(command: Command): Command {
   return command
     .option('--source <uri>', 'require the complete list of entries from this source')
     .option('--type <name>', 'require the complete list of entries of this type')
-    .option('--kind <kind>', 'require the complete list of entries of this kind: deployment')
+    .option('--kind <kind>', 'require the complete list of entries of this kind: deployment or exception')
     .option('--subject <name>', 'require the complete list of entries about this subject, or NAME@*')
     .addOption(
       new Option('--data-subject <id>', 'require the complete list of events about this person').conflicts([

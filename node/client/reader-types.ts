@@ -145,7 +145,7 @@ export interface CompleteQuestion {
   /** Patterns, in which `*` stands for any text. */
   readonly source?: string | undefined
   readonly type?: string | undefined
-  /** In place of `type`: `deployment` stands for the types of deployments from all connectors. */
+  /** In place of `type`: `deployment` stands for the deployments of all connectors, `exception` for gate exceptions and emergency releases. */
   readonly kind?: string | undefined
   /** The exact subject, or `NAME@*` for all its versions. */
   readonly subject?: string | undefined

@@ -18,6 +18,13 @@ export const KIND_TYPES = {
     'com.github.deployment_status.created',
     'dev.cdevents.service.upgraded*',
   ],
+  exception: [
+    'exception.granted',
+    'exception.withdrawn',
+    'gate.emergency',
+    'emergency.approved',
+    'vex.report',
+  ],
 } as const
 
 export type ProvableKind = keyof typeof KIND_TYPES
@@ -40,8 +47,8 @@ export function kindAsked(
   return kind && { kind, conditions }
 }
 
-/** For a type or a pattern. It ignores case, as the readers of plain events do. */
+/** For a type or a pattern. It ignores case, as the readers of plain events do. Only deployments have several spellings. */
 export function kindOfType(type = ''): ProvableKind | undefined {
   const plain = type.replaceAll('*', '').replace(/[A-Z]/g, (letter) => letter.toLowerCase())
-  return PROVABLE_KINDS.find((kind) => KIND_TYPES[kind].some((pattern) => matches(pattern, plain)))
+  return KIND_TYPES.deployment.some((pattern) => matches(pattern, plain)) ? 'deployment' : undefined
 }

@@ -66,7 +66,9 @@ export function limitsOf(questions: readonly Question[]): string[] {
       `anything about the subject ${JSON.stringify(subjectName)} without a version.`,
     kind &&
       `anything about ${kind} events of other types. The kind "${kind}" asks for those of all connectors.`,
-    asked &&
+    asked?.kind === 'exception' &&
+      'that a gate has counted each listed exception, or that no earlier one was still active in this period.',
+    asked?.kind === 'deployment' &&
       `that each listed event is a successful ${asked.kind}, or that none was recorded under another type. The list goes by type alone, so it includes failures and progress reports.`,
   ].filter((text) => typeof text === 'string')
 }

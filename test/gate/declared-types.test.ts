@@ -2,13 +2,14 @@
 import assert from 'node:assert/strict'
 import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { EXCEPTION_TYPES } from '../../node/capture/exception-facts.ts'
 import { MEMBERSHIP_TYPES } from '../../node/client/event-blocks.ts'
 import { readEvidence } from '../../node/history/declarations/read-evidence.ts'
 import { DECLARATIONS } from '../../node/sources/declarations.ts'
 import { potentialOf, typePatternsOf } from '../../node/sources/declared-types.ts'
 import { describesFile } from '../../src/ledger/event.ts'
 import { matches } from '../../src/ledger/pattern.ts'
-import { kindOfType, PROVABLE_KINDS } from '../../src/light/complete-kinds.ts'
+import { KIND_TYPES, kindOfType } from '../../src/light/complete-kinds.ts'
 
 const NODE = join(import.meta.dirname, '../../node')
 const SENDERS = ['sources/webhooks/connectors', 'sources/collector/kinds']
@@ -82,14 +83,13 @@ describe('the kinds of evidence that a type announces', () => {
 
   it('are covered by the types for which a kind stands in a proof of completeness', () => {
     const all = [...declared, ...declared.map((type) => `com.example.${type}.v1`)]
-    for (const kind of PROVABLE_KINDS) {
-      const ofKind = all.filter((type) => potentialOf({ source, type }).kinds.includes(kind))
-      assert.ok(ofKind.length > 20)
-      assert.deepEqual(
-        ofKind.filter((type) => kindOfType(type) !== kind),
-        [],
-      )
-    }
+    const deployments = all.filter((type) => potentialOf({ source, type }).kinds.includes('deployment'))
+    assert.ok(deployments.length > 20)
+    assert.deepEqual(
+      deployments.filter((type) => kindOfType(type) !== 'deployment'),
+      [],
+    )
+    assert.deepEqual(KIND_TYPES.exception, EXCEPTION_TYPES)
   })
 
   it('are covered by the patterns with which a gap is proved', () => {

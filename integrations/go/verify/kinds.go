@@ -15,6 +15,12 @@ var deploymentTypes = []string{
 	"dev.cdevents.service.upgraded*",
 }
 
+// kindTypes are the patterns of each kind.
+var kindTypes = map[string][]string{
+	"deployment": deploymentTypes,
+	"exception":  {"exception.granted", "exception.withdrawn", "gate.emergency", "emergency.approved", "vex.report"},
+}
+
 // isDeployment takes a type or a pattern, and ignores stars and the case of ASCII letters (section 18).
 func isDeployment(eventType string) bool {
 	plain := strings.Map(func(r rune) rune {

@@ -87,11 +87,11 @@ func (i Inquiry) Questions() ([]Question, error) {
 		return nil, errors.New("the subject must be an exact name, or NAME@* for all versions")
 	case i.Kind == "":
 		return []Question{q}, nil
-	case i.Kind != "deployment" || q.Type != "":
-		return nil, errors.New(`the kind must be "deployment", and takes the place of the type`)
+	case kindTypes[i.Kind] == nil || q.Type != "":
+		return nil, errors.New(`the kind must be "deployment" or "exception", and takes the place of the type`)
 	}
 	var all []Question
-	for _, q.Type = range deploymentTypes {
+	for _, q.Type = range kindTypes[i.Kind] {
 		all = append(all, q)
 	}
 	return all, nil

@@ -134,7 +134,7 @@ export function addProveCommand(program: Command): void {
     )
     .option(
       '--kind <kind>',
-      'with --complete: prove all entries of this kind, from any connector: deployment',
+      'with --complete: prove all entries of this kind: deployment, or exception (with emergency releases)',
     )
     .option(
       '--list-only',

@@ -109,6 +109,25 @@ function* kinds(): Generator<Case> {
   yield undecided('unknown kind', asking(all, { kind: 'deploy' }))
   yield undecided('kind beside a type', asking(all, { ...kind, type: 'deploy' }))
 
+  const types = [
+    'exception.granted',
+    'exception.withdrawn',
+    'gate.emergency',
+    'emergency.approved',
+    'vex.report',
+  ]
+  const ofExceptions = (some: string[]) =>
+    asking(prove({ questions: some.map((type) => ({ type })), prefix: bytes(''), opens: [] }), {
+      kind: 'exception',
+    })
+  yield valid('asked for exceptions', ofExceptions(types))
+  yield invalid(
+    'exceptions without emergency releases',
+    ofExceptions(types.toSpliced(2, 1)),
+    'other-question',
+  )
+  yield invalid('another kind', asking(all, { kind: 'exception' }), 'other-question')
+
   const one = { questions: [{ type: 'deploy' }], prefix: bytes(''), opens: [] }
   yield valid('one type of a kind', warned(prove(one), 'near-miss'))
   yield valid(

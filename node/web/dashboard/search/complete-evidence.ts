@@ -1,6 +1,5 @@
 /** Saves all events of a search with the proof that there are no others. */
 
-import { isProvableKind, PROVABLE_KINDS } from '../../../../src/light/complete-kinds.ts'
 import { describePeriod } from '../../../../src/light/complete-text.ts'
 import { nearMissesIn } from '../../../../src/light/near-misses.ts'
 import { askedOf } from '../../../client/complete-asked.ts'
@@ -20,8 +19,7 @@ const CLOSING_MS_MAX = 120_000
 /** Undefined if the validators' index can prove that the result is complete. */
 export function whyNoCompleteEvidence({ time: _, ...search }: EventSearch): string | undefined {
   if (!may('read-all')) return 'Only with a token that may read all entries'
-  if (search.kind !== undefined && !isProvableKind(search.kind))
-    return `Only for the kind ${PROVABLE_KINDS.join(' or ')}`
+  if (search.kind !== undefined && search.kind !== 'deployment') return 'Only for the kind deployment'
   const isProvable = Object.entries(search).every(
     ([filter, value]) => PROVABLE.includes(filter) && typeof value === 'string',
   )

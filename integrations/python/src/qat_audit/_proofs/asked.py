@@ -10,7 +10,7 @@ from typing import Any
 from .._errors import InvalidProofError, MalformedError, UndecidedError
 from .complete import incomplete
 from .encoding import canonical, milliseconds
-from .questions import DEPLOYMENT_TYPES, Question, read_question
+from .questions import KIND_TYPES, Question, read_question
 from .results import Verified
 
 Period = tuple[datetime | None, datetime | None]
@@ -47,9 +47,10 @@ def _expanded(question: Any) -> list[Any]:
         found["subjectName"] = found.pop("subject").removesuffix("@*")
     if "kind" not in found:
         return [found]
-    if found.pop("kind") != "deployment" or "type" in found:
-        raise ValueError('The kind must be "deployment", and takes the place of the type.')
-    return [{**found, "type": pattern} for pattern in DEPLOYMENT_TYPES]
+    types = KIND_TYPES.get(str(found.pop("kind")))
+    if types is None or "type" in found:
+        raise ValueError('The kind must be "deployment" or "exception", and takes the place of the type.')
+    return [{**found, "type": pattern} for pattern in types]
 
 
 def read_asked(questions: Sequence[Question], period: Period) -> Asked:

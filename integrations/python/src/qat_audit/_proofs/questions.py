@@ -27,6 +27,16 @@ DEPLOYMENT_TYPES = (
     "com.github.deployment_status.created",
     "dev.cdevents.service.upgraded*",
 )
+KIND_TYPES = {
+    "deployment": DEPLOYMENT_TYPES,
+    "exception": (
+        "exception.granted",
+        "exception.withdrawn",
+        "gate.emergency",
+        "emergency.approved",
+        "vex.report",
+    ),
+}
 
 
 class Question(TypedDict, total=False):
