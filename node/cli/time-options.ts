@@ -92,6 +92,14 @@ export function expiryMs(value: string): number {
   )
 }
 
+/** For how long something holds, in milliseconds. */
+export function lifetimeMs(value: string): number {
+  warnOfMinutes(value)
+  const ms = parseDuration(value)
+  if (ms && ms <= parseDuration('10y')!) return ms
+  throw new InvalidArgumentError('Expected a number with m, h, d or w, such as 12h or 14d, at most 3650d.')
+}
+
 /** A pause in milliseconds. Timers cannot wait for 25 days. */
 export function durationMs(value: string): number {
   warnOfMinutes(value)

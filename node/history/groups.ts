@@ -88,6 +88,8 @@ function listedItem(event: RecordedEvent, { types, outcomes, exceptOutcomes }: G
   const item = (result: Outcome) => ({ ...event, origin: event, result, hasHappened })
   if (event.report?.isUnreadable || event.scan?.isIncomplete) return item('unknown')
   if (!hasHappened) return item(said === 'success' ? 'failure' : said)
+  // Rules that are older than warning mode may take `gate.*` for a pass.
+  if (event.type === 'gate.warned' && !types!.includes(event.type)) return item('failure')
   // A group of types such as `login.denied` is about just those.
   const isWanted =
     outcomes !== undefined || types!.every((type) => isOtherThanSuccess(type.split('.').at(-1)))

@@ -108,7 +108,7 @@ describe('summaries of evidence', () => {
     assert.match(JSON.stringify(found), /a{199}/)
   })
 
-  it('count what VEX says, without who says it and why', async () => {
+  it('count what VEX says, without its author and its free text', async () => {
     const statement = (name: string, status: string) => ({
       ...{ vulnerability: { name }, products: [{ '@id': 'pkg:npm/app@1.0' }], status },
       ...{ impact_statement: 'canary', justification: 'vulnerable_code_not_present' },
@@ -127,6 +127,14 @@ describe('summaries of evidence', () => {
     assert.deepEqual(facts, {
       ...{ id: 'https://openvex.dev/docs/1', version: '2', statements: 3 },
       ...{ statuses: { fixed: 2, not_affected: 1 }, vulnerabilities: { 'CVE-2': 2, 'CVE-1': 1 } },
+      assessments: [
+        { names: ['CVE-1'], status: 'not_affected' },
+        { names: ['CVE-2'], status: 'fixed' },
+      ].map((each) => ({
+        ...each,
+        justification: 'vulnerable_code_not_present',
+        product: 'pkg:npm/app@1.0',
+      })),
     })
     const vulnerabilities = [{ id: 'CVE-1', analysis: { state: 'not_affected', detail: 'canary' } }]
     const found = await summary({ bomFormat: 'CycloneDX', specVersion: '1.6', vulnerabilities })

@@ -1,6 +1,5 @@
 /** A release is a chain, and only evidence on that chain counts. All inputs are made up. */
 import assert from 'node:assert/strict'
-import { hash } from 'node:crypto'
 import { claimsOf } from '../../node/capture/attestation/claims.ts'
 import { readCsvEvents } from '../../node/cli/csv-events.ts'
 import { readGateRules } from '../../node/features/gate/gate-rules.ts'
@@ -9,22 +8,12 @@ import { warningsOf } from '../../node/features/gate/vouching.ts'
 import type { Reason } from '../../node/history/model/explain.ts'
 import { type RecordedEvent, recordedEvent } from '../../node/history/recorded-event.ts'
 import type { JsonObject } from '../../src/json.ts'
+import { APPROVED, attestation, built, digest, FOUR_EYES, Repository, sha } from './github-repository.ts'
 import { TestLedger } from './test-ledger.ts'
 
 const [TEST, SCAN, PROVENANCE] = ['successful test', 'security scan', 'provenance statement']
-const FOUR_EYES = { evidence: 'approval', notBy: 'edit' }
-const APPROVED = {
-  ask: 'each',
-  events: 'deployment',
-  needs: 'approval',
-  link: 'change',
-  when: 'before',
-  notBy: 'edit',
-}
 const DAY = 86_400_000
 
-const sha = (name: string) => hash('sha1', name)
-const digest = (name: string) => `sha256:${hash('sha256', name)}`
 const green = { file: { name: 'junit.xml' }, tests: 1 }
 const red = { ...green, failed: 1 }
 const inJob = (name: string) => ({
@@ -32,102 +21,6 @@ const inJob = (name: string) => ({
   repository: 'acme/app',
   commit: sha(name),
 })
-const attestation = (predicateType: string, artifact: string, ...sources: string[]) => ({
-  claims: {
-    predicateType,
-    subjects: [{ digest: { sha256: digest(artifact).slice(7) } }],
-    builtFrom: sources.map((source) => ({ digest: { gitCommit: sha(source) } })),
-  },
-})
-const built = (artifact: string, ...sources: string[]) =>
-  attestation('https://slsa.dev/provenance/v1', artifact, ...sources)
-
-/** A repository on GitHub. Request N has the head `hN`, and its merge makes `mN`. */
-class Repository extends TestLedger {
-  #count = 0
-
-  send(kind: string, login: string, bodyAt: (time: string, id: number) => object): this {
-    const id = ++this.#count
-    const repository = { id: 1, full_name: 'acme/app', html_url: 'https://github.com/acme/app' }
-    const body = {
-      ...bodyAt(new Date(Date.UTC(2026, 0, 31, 10, id)).toISOString(), id),
-      sender: { login },
-      repository,
-    }
-    return this.deliver('github', {
-      headers: { 'x-github-event': kind, 'x-github-delivery': `d-${id}` },
-      body,
-    })
-  }
-
-  request(
-    action: string,
-    by: string,
-    number: number,
-    { head = `h${number}`, base = 'main', branch = `topic${number}`, more = {} } = {},
-  ) {
-    const merged = action === 'closed' && { merged: true, merge_commit_sha: sha(`m${number}`) }
-    return this.send('pull_request', by, (updated_at) => ({
-      ...{ action, ...more },
-      pull_request: {
-        number,
-        updated_at,
-        ...merged,
-        head: { sha: sha(head), ref: branch },
-        base: { ref: base },
-      },
-    }))
-  }
-
-  review(
-    login: string,
-    number: number,
-    { head = `h${number}`, base = 'main', state = 'approved', standing = 'MEMBER' } = {},
-  ) {
-    return this.send('pull_request_review', login, (time, id) => ({
-      action: 'submitted',
-      review: {
-        id,
-        state,
-        submitted_at: time,
-        commit_id: sha(head),
-        user: { login },
-        author_association: standing,
-      },
-      pull_request: { number, updated_at: time, head: { sha: sha(head) }, base: { ref: base } },
-    }))
-  }
-
-  push(by: string, branch: string, before: string, after: string, head = {}) {
-    return this.send('push', by, () => ({
-      ...{ ref: `refs/heads/${branch}`, before: sha(before), after: sha(after) },
-      head_commit: { id: sha(after), ...head },
-    }))
-  }
-
-  deploy(commit: string, environment = 'production') {
-    return this.send('deployment_status', 'anna', (updated_at, id) => ({
-      action: 'created',
-      deployment_status: { id, state: 'success', updated_at },
-      deployment: { id, sha: sha(commit), environment },
-    }))
-  }
-
-  merge(number: number, reviewer?: string) {
-    this.request('opened', 'anna', number)
-    if (reviewer) this.review(reviewer, number)
-    return this.request('closed', 'anna', number)
-  }
-
-  ask(commit: string, need: object = FOUR_EYES) {
-    return this.answer(need, { commit: sha(commit) })
-  }
-
-  exceptions(question: JsonObject = APPROVED) {
-    return this.report(question).tables.flatMap(({ rows }) => rows.map((row) => String(row.at(-2))))
-  }
-}
-
 describe('the chain of an artifact', () => {
   const needs = [{ evidence: PROVENANCE, reporters: ['ci'] }, { evidence: TEST }]
   const answers = (ledger: TestLedger, about: JsonObject) =>

@@ -24,6 +24,19 @@ export class TestLedger {
   /** As they were recorded. */
   readonly raw: JsonObject[] = []
   readonly #events: RecordedEvent[] = []
+  /** The top-level settings of the gate rules. */
+  settings: JsonObject = {}
+  #waitedMs = 0
+
+  get events(): readonly RecordedEvent[] {
+    return this.#events
+  }
+
+  /** Moves the ledger's clock on. Each event also takes a second. */
+  wait(ms: number): this {
+    this.#waitedMs += ms
+    return this
+  }
 
   deliver(name: string, delivery: Sent, source = '*'): this {
     const connector = CONNECTORS[name]!
@@ -56,7 +69,7 @@ export class TestLedger {
     const index = this.#events.length
     return recordedEvent(
       event,
-      { index, seal: index, recordedMs: NOW + index * 1_000, submitter },
+      { index, seal: index, recordedMs: NOW + this.#waitedMs + index * 1_000, submitter },
       DECLARATIONS,
     )
   }
@@ -78,7 +91,7 @@ export class TestLedger {
       subjects: ['*'],
       needs: needs.map((need) => ({ phase: 'test', ...need })),
     }
-    const rules = readGateRules(JSON.stringify({ workloads: [workload], events }))
+    const rules = readGateRules(JSON.stringify({ workloads: [workload], events, ...this.settings }))
     const asked = this.#recorded({ type: 'gate.asked', source: 'https://gate.example', subject, data }, 'ci')
     return [new Judge(this.#events, rules), asked, rules.workloads[0]!] as const
   }

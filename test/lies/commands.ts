@@ -43,6 +43,7 @@ export const WITHOUT_CASE: Readonly<Record<string, readonly string[]>> = {
       'node reload',
       'source webhooks discard',
     ],
+    ...['gate exception grant', 'gate exception withdraw'],
     ...['auth login', 'auth logout', 'auth token add', 'auth token accept', 'auth token revoke'],
     ...['quantum circuit add', 'quantum job start', 'quantum job event', 'quantum job end'],
     ...['privacy sensitive mark', 'privacy sensitive unmark'],

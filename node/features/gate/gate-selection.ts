@@ -88,7 +88,7 @@ function groupsOf({ needs }: Workload, { groups, exceptions, emergencies }: Gate
     ...named,
     // Under any rules: a refusal says why a grant does not count, and another gate may have relied on one.
     OF_EXCEPTIONS,
-    ...(exceptions.grantedBy.length > 0 || emergencies ? [OF_AUTHORS] : []),
+    ...(exceptions.grantedBy.length > 0 || emergencies ? [OF_AUTHORS, groups.get('edit')!] : []),
     ...(kinds.includes('successful test') || kinds.includes('security scan') ? [COMMANDS] : []),
     ...(kinds.includes('verified provenance statement') ? [OF_ARTIFACTS] : []),
   ]

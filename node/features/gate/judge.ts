@@ -70,7 +70,7 @@ export class Judge {
 
   /** Who may neither grant an exception for the release, nor approve it after an emergency. */
   authors(asked: RecordedEvent, { needs }: Workload): string[] {
-    return releaseAuthors(this.#records, releaseIn(asked), needs)
+    return releaseAuthors(this.#records, releaseIn(asked), needs, this.#rules.groups)
   }
 
   /** The chain of the release, and then each need with what it rests on. */

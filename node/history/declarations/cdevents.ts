@@ -21,10 +21,18 @@ const FACTS: ReadonlyMap<string, EvidenceKind> = new Map([
   ['incident.resolved', 'resolution'],
 ])
 
+/** The specification has no field for the author of a change. `qat log --data` puts its fields into the subject's content. */
+const AUTHORS = ['author', 'subject.content.author', 'subject.content.by', 'subject.content.actor']
+
 export const cdevents: Declaration = (event) => {
   const kind = cdeventKind(event.type)
   if (kind === undefined) return undefined
-  return { evidence: evidenceOf(kind, event), isOfRequest: kind.startsWith('change.') }
+  const authors = kind === 'change.created' ? AUTHORS.flatMap((path) => textAt(event.data, path) ?? []) : []
+  return {
+    evidence: evidenceOf(kind, event),
+    isOfRequest: kind.startsWith('change.'),
+    ...(authors.length > 0 && { facts: { request: { authors } } }),
+  }
 }
 
 function evidenceOf(kind: string, { data }: DeclaredEvent): Evidence[] {

@@ -122,6 +122,16 @@ export function emergencyState(
   return { state: approval.recordedMs < emergency.dueMs ? 'approved' : 'overdue', approval }
 }
 
+/** As a decision cites it. */
+export function withApproval(
+  emergency: EmergencyRelease,
+  events: readonly RecordedEvent[],
+  atMs: number,
+): EmergencyRelease {
+  const { approval } = emergencyState(emergency, events, atMs)
+  return approval ? { ...emergency, approval: approval.index } : emergency
+}
+
 function approvalsOf(
   { entry, subject }: EmergencyRelease,
   events: readonly RecordedEvent[],

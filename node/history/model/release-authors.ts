@@ -15,6 +15,7 @@ export function releaseAuthors(
   records: Records,
   release: Release,
   requirements: readonly Requirement[],
+  groups: ReadonlyMap<string, Group>,
 ): string[] {
   const { subject, digests = [], before } = release
   // Who asks could leave out the commit, or name another one. So those count, too, that the release's own evidence names.
@@ -27,6 +28,10 @@ export function releaseAuthors(
   const built = [...own, ...buildsOf(records, release)].flatMap(({ facts }) => facts?.builtFrom?.[0] ?? [])
   const commits = new Set([...release.commits, ...own.flatMap(commitsOf), ...built])
   const named = requirements.flatMap(({ reporters = [] }) => reporters)
+  // The rules may have their own events for edits.
+  const custom = ['edit', ...requirements.flatMap(({ notBy }) => notBy ?? [])]
+    .map((name) => groups.get(name)!)
+    .filter(({ types }) => types)
   // Each view is followed by itself, so that a merge that somebody makes up cannot hide the real one.
   const names = [[], ...[...commits].map((commit) => [commit])].flatMap((one) =>
     [undefined, named, ['*']].flatMap((reporters) => {
@@ -39,10 +44,14 @@ export function releaseAuthors(
         (each) => !inRequests.has(each) && chain.isTrusted(each) && !(one.length === 0 && each.isByPlatform),
       )
       return [
-        ...chain.requests.flatMap((request) => authorsFor(records, chain, request)).map(({ name }) => name),
-        ...evidenceIn(loose, { kinds }).map(({ actor, reporter }) => actor ?? reporter),
+        ...chain.requests
+          .flatMap((request) => authorsFor(records, chain, request))
+          .map(({ name, event }) => name ?? event.reporter),
+        ...[{ kinds }, ...custom]
+          .flatMap((group) => evidenceIn(loose, group))
+          .map(({ actor, reporter }) => actor ?? reporter),
       ]
     }),
   )
-  return [...new Set(names.filter((name) => name !== undefined))]
+  return [...new Set(names)]
 }

@@ -13,12 +13,12 @@ import { isHeard, type Release } from './chain.ts'
 import {
   DAY,
   emergencyIn,
-  emergencyState,
   exceptionsIn,
   findingOf,
   includes,
   nameOf,
   whyLapsed,
+  withApproval,
 } from './exceptions.ts'
 import { accountOf, isAmong, normalName } from './people.ts'
 import type { Records } from './records.ts'
@@ -28,13 +28,15 @@ import type { Cover, Requirement, Terms, Verdict } from './requirement.ts'
 const NOTES_SHOWN = 3
 export const NO_COVER: Cover = { exceptions: [], events: [], notes: [] }
 
-type ExceptionTerms = Pick<Terms, 'nowMs' | 'exceptions' | 'emergencies'>
+type ExceptionTerms = Pick<Terms, 'groups' | 'nowMs' | 'exceptions' | 'emergencies'>
 
 export class ReleaseExceptions {
   readonly #records: Records
   readonly #release: Release
   readonly #requirements: readonly Requirement[]
   readonly #terms: ExceptionTerms
+  /** The newest first. */
+  #events: readonly RecordedEvent[] | undefined
   #authors: readonly string[] | undefined
 
   constructor(
@@ -97,8 +99,7 @@ export class ReleaseExceptions {
         ? whyLapsed({ emergencies: [emergency] }, this.#records.exceptions, nowMs)
         : `${nameOf(emergency)} is by ${event.reporter}, who may not make one`
       if (why === undefined) {
-        const { approval } = emergencyState(emergency, this.#records.exceptions, nowMs)
-        const emergencies = [{ ...emergency, ...(approval && { approval: approval.index }) }]
+        const emergencies = [withApproval(emergency, this.#records.exceptions, nowMs)]
         return { events: [event], emergencies, despite: verdict.against }
       }
       notes.push(why)
@@ -106,13 +107,13 @@ export class ReleaseExceptions {
     return withNotes(verdict, notes.slice(0, 1))
   }
 
-  /** The newest first. */
-  #known(): RecordedEvent[] {
-    return this.#records.exceptions.filter(({ index }) => index < this.#release.before).reverse()
+  #known(): readonly RecordedEvent[] {
+    this.#events ??= this.#records.exceptions.filter(({ index }) => index < this.#release.before).reverse()
+    return this.#events
   }
 
   #writers(): readonly string[] {
-    this.#authors ??= releaseAuthors(this.#records, this.#release, this.#requirements)
+    this.#authors ??= releaseAuthors(this.#records, this.#release, this.#requirements, this.#terms.groups)
     return this.#authors
   }
 
@@ -184,7 +185,7 @@ export class ReleaseExceptions {
 /** Scanners name a package without the type and namespace of its package URL, or join them in their own way. */
 function isSamePlace(granted: string | undefined, found: string | undefined): boolean {
   if (granted === undefined || granted === found) return true
-  const nameIn = (text?: string) => text?.split(/[/:]/).at(-1)!.toLowerCase()
+  const nameIn = (text = '') => text.split(/[/:]/).at(-1)!.toLowerCase()
   return granted.startsWith('pkg:') && nameIn(granted) === nameIn(found)
 }
 

@@ -10,7 +10,7 @@ import { countPeople } from './approvals.ts'
 import { type Chain, isHeard } from './chain.ts'
 import { failedCommand } from './commands.ts'
 import { isIn } from './environments.ts'
-import { whyLapsed } from './exceptions.ts'
+import { whyLapsed, withApproval } from './exceptions.ts'
 import { causesOf, checkFindings, toolOf } from './findings.ts'
 import { digestsOf, inTimeOrder, isKind, type Records } from './records.ts'
 import type { ReleaseExceptions } from './release-exceptions.ts'
@@ -70,7 +70,9 @@ export function weigh<R extends Requirement>(
   if (verdict.against !== undefined) return verdict
   const [overwriting] = current.flatMap((item) => files.overwriting(item, group) ?? [])
   const decisions = newestDecisions(verdict.events as EvidenceItem[])
-  const met = { ...verdict, ...relianceOf(decisions.map(({ facts }) => facts?.reliance)) }
+  const inherited = relianceOf(decisions.map(({ facts }) => facts?.reliance))
+  const emergencies = inherited.emergencies?.map((each) => withApproval(each, records.exceptions, nowMs))
+  const met = { ...verdict, ...inherited, ...(emergencies && { emergencies }) }
   return (
     // However many people count, no report may have failed.
     failedIn(

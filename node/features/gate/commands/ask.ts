@@ -1,14 +1,18 @@
 /** Asks a gate, and prints its decision. */
 
 import { asOfSentence } from '../../../../src/light/view-age.ts'
+import { EMERGENCY_APPROVED } from '../../../capture/exception-facts.ts'
 import { printJson, printText } from '../../../cli/output.ts'
+import { relianceOf } from '../../../history/declarations/exceptions.ts'
+import { relianceClauses, timeText } from '../../../history/model/exceptions.ts'
 import type { Reason } from '../../../history/model/explain.ts'
 import { OperationError } from '../../../platform/operation-error.ts'
-import { printable, table } from '../../../platform/text.ts'
+import { printable, shellWord, table } from '../../../platform/text.ts'
 import { readArtifact } from '../artifact.ts'
 import { askAbout, type Decision, Gate } from '../gate.ts'
 import { daysOf, type GateRules, type Workload, workloadOf } from '../gate-rules.ts'
 import { selectionFor } from '../gate-selection.ts'
+import type { Judged } from '../judge.ts'
 import { signatureNote } from '../provenance/signer.ts'
 import { dataFor, loadRules } from '../rules-file.ts'
 import { vouchersOf, warningsOf } from '../vouching.ts'
@@ -32,14 +36,20 @@ export async function ask(options: AskOptions): Promise<boolean> {
     withData: dataFor(rules),
   })
   const gate = new Gate(log, rules)
-  const [decision] = await gate.decide([{ event, workload }])
-  const { isPassed, entry, index, facts, judged, asOf } = decision!
+  const [decision] = await gate.decide([{ event, workload, emergency: options.emergency }])
+  const { isPassed, outcome, entry, index, facts, judged, asOf } = decision!
   const warnings = warningsOf(judged, artifact !== undefined, log.recent.prunedToMs)
+  if (judged.some(({ despite }) => despite !== undefined) && decision!.authors().length === 0)
+    warnings.push(
+      'No author of this release is recorded, so the gate cannot exclude authors from granting or approving.',
+    )
+  if (options.emergency !== undefined && isPassed && !relianceOf(judged).emergencies)
+    warnings.push('The release passes without --emergency, so no emergency release was recorded.')
   const explanation = options.explain ? decision!.explain() : undefined
   if (options.json)
-    printJson({ passed: isPassed, subject, entry, index, ...facts, warnings, explanation, asOf })
+    printJson({ passed: isPassed, outcome, subject, entry, index, ...facts, warnings, explanation, asOf })
   else printText(textOf(subject, workload, decision!, warnings, explanation))
-  return isPassed
+  return outcome !== 'refused'
 }
 
 function neededWorkload(subject: string, rules: GateRules, path: string): Workload {
@@ -52,28 +62,59 @@ function neededWorkload(subject: string, rules: GateRules, path: string): Worklo
 function textOf(
   subject: string,
   { name }: Workload,
-  { judged, isPassed, index, asOf }: Decision,
+  decision: Decision,
   warnings: readonly string[],
   explanation: Reason | undefined,
 ): string {
-  const rows = judged.map((each) => [
-    each.need.phase,
-    each.against === undefined ? 'yes' : 'NO',
-    each.need.evidence,
-    each.against ??
-      `${placesOf(each.events.map(({ index }) => index))}, vouched for by ${vouchersOf(each).join(', ')}${signatureNote(each.need, each.events)}`,
-  ])
-  const end = isPassed ? 'It may be released.' : 'It may not be released.'
+  const { judged, index, asOf } = decision
   return [
     `${subject} (${name})`,
     asOfSentence(asOf),
     '',
-    table(['PHASE', 'MET', 'NEEDS', 'WHY'], rows),
+    table(['PHASE', 'MET', 'NEEDS', 'WHY'], judged.map(rowOf)),
     '',
+    ...notesOf(decision),
     ...(explanation?.reasons ?? []).flatMap((part) => [...linesOf(part, ''), '']),
     ...warnings.flatMap((warning) => [`Warning: ${warning}`, '']),
-    `${end} The decision is entry ${index}.`,
+    `${endOf(decision)} The decision is entry ${index}.`,
   ].join('\n')
+}
+
+function rowOf(judged: Judged): string[] {
+  const { need, against, despite, events, exceptions, emergencies } = judged
+  if (against !== undefined) return [need.phase, need.mode === 'warn' ? 'WARN' : 'NO', need.evidence, against]
+  const vouched = `${placesOf(events.map(({ index }) => index))}, vouched for by ${vouchersOf(judged).join(', ')}${signatureNote(need, events)}`
+  return [
+    need.phase,
+    emergencies ? 'EMERGENCY' : exceptions ? 'EXCEPTION' : 'yes',
+    need.evidence,
+    despite ?? vouched,
+  ]
+}
+
+/** What stands in for evidence, and what must still be done about it. */
+function notesOf({ judged, facts }: Decision): string[] {
+  const reliance = relianceOf(judged)
+  const notes = [
+    ...relianceClauses(reliance).map((clause) => `It relies on ${clause}`),
+    ...(reliance.emergencies ?? []).flatMap(({ subject, approvedBy, approval, dueMs, endMs }) =>
+      approval === undefined
+        ? [
+            `It needs the approval of ${approvedBy.join(' or ')} by ${timeText(dueMs)}, from somebody who has neither released nor written it:`,
+            `  qat log --require --type ${EMERGENCY_APPROVED} --subject ${shellWord(subject)}`,
+          ]
+        : `It was approved in entry ${approval}, and passes until ${timeText(endMs)}.`,
+    ),
+    ...(facts.emergencyRefused === undefined ? [] : [String(facts.emergencyRefused)]),
+  ]
+  return notes.length === 0 ? [] : [...notes.map((note) => printable(note)), '']
+}
+
+function endOf({ outcome, judged }: Decision): string {
+  if (outcome === 'refused') return 'It may not be released.'
+  if (outcome === 'warned') return 'The gate would refuse it, but is in warning mode.'
+  const { exceptions, emergencies } = relianceOf(judged)
+  return `It may be released${emergencies ? ' as an emergency' : exceptions ? ' by exception' : ''}.`
 }
 
 const SHOWN = 4

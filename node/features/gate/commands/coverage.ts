@@ -1,9 +1,12 @@
 /** `qat gate coverage`: which evidence is missing, by subject and phase. */
 
 import { withoutVersion } from '../../../capture/evidence/scan.ts'
+import { EMERGENCY, EXCEPTION_TYPES } from '../../../capture/exception-facts.ts'
 import { printJson, printText, printWarning } from '../../../cli/output.ts'
 import { printAge } from '../../../cli/print-age.ts'
 import { commitsOf } from '../../../history/commits.ts'
+import { relianceJson } from '../../../history/declarations/exceptions.ts'
+import { relianceClauses } from '../../../history/model/exceptions.ts'
 import type { RecordedEvent } from '../../../history/recorded-event.ts'
 import { table } from '../../../platform/text.ts'
 import { openRecent } from '../gate-log.ts'
@@ -36,14 +39,16 @@ export async function showCoverage(options: CoverageOptions): Promise<void> {
   const incomplete = warnIfIncomplete(recent)
   const warnings = warningsOf([], false, prunedToMs)
   for (const warning of warnings) printWarning(warning)
-  const covered = coverageOf(events, rules, Date.now(), days, { verifier, prunedToMs }).map((each) =>
-    recent.isWhole ? each : undecided(each),
-  )
+  const covered = coverageOf(events, rules, Math.max(Date.now(), events.at(-1)?.recordedMs ?? 0), days, {
+    verifier,
+    prunedToMs,
+  }).map((each) => (recent.isWhole ? each : undecided(each)))
   if (options.json) {
     for (const { subject, workload, judged } of covered) {
-      const needs = judged.map(({ need: { phase, evidence }, against }) => ({
+      const needs = judged.map(({ need: { phase, evidence }, against, ...reliance }) => ({
         ...{ phase, evidence, met: against === undefined },
         ...(against !== undefined && { against }),
+        ...relianceJson(reliance),
       }))
       printJson({ subject, workload, needs, asOf, ...incomplete, ...(warnings.length > 0 && { warnings }) })
     }
@@ -66,7 +71,11 @@ export function coverageOf(
   options: JudgeOptions = {},
 ): Covered[] {
   const judge = new Judge(events, rules, options)
-  const named = events.filter(({ subject }) => workloadOf(subject, rules))
+  // An exception may be for a whole service, or for an old version.
+  const named = events.filter(
+    ({ subject, type }) =>
+      (type === EMERGENCY || !EXCEPTION_TYPES.includes(type)) && workloadOf(subject, rules),
+  )
   const bySubject = Map.groupBy(named, ({ subject }) => subject)
   const recent = named.filter(({ recordedMs }) => recordedMs >= now - days * DAY)
   const newest = new Map(recent.map((event) => [withoutVersion(event.subject), event]))
@@ -91,13 +100,19 @@ export function coverageOf(
   })
 }
 
+function missingIn(judged: Judged): string[] {
+  return judged.against === undefined
+    ? relianceClauses(judged).map((clause) => `Covered by ${clause}`)
+    : [judged.against]
+}
+
 function textOf(covered: readonly Covered[], policy: string, days: number): string {
   if (covered.length === 0)
     return `The ledger has no events from the last ${days} days about the subjects in ${policy}.`
   const rows = covered.flatMap(({ subject, judged }) =>
-    judged.flatMap(({ need, against }) => (against === undefined ? [] : [[subject, need.phase, against]])),
+    judged.flatMap((each) => missingIn(each).map((text) => [subject, each.need.phase, text])),
   )
-  const complete = covered.filter(({ judged }) => judged.every(({ against }) => against === undefined))
+  const complete = covered.filter(({ judged }) => judged.every((each) => missingIn(each).length === 0))
   const summary = `${complete.length} of ${covered.length} subjects have all evidence.`
   return rows.length === 0 ? summary : `${table(['SUBJECT', 'PHASE', 'MISSING'], rows)}\n\n${summary}`
 }

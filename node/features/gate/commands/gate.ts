@@ -2,6 +2,7 @@
 import { type Command, InvalidArgumentError, Option } from 'commander'
 import { hostName, oidcOption, timeoutOption, wholeNumber, withMainOptions } from '../../../cli/options.ts'
 import { OperationError } from '../../../platform/operation-error.ts'
+import { addExceptionCommand, shortText } from './exception.ts'
 import { type AskOptions, addLogOptions, answerByExit, type CoverageOptions } from './options.ts'
 import type { ServeOptions } from './serve.ts'
 import type { SnapshotOptions } from './snapshot.ts'
@@ -31,7 +32,8 @@ among them. The decision is also recorded, with the entries that it relies on.
 
 The exit code is 0 if the release may proceed, and 1 if evidence is missing. Any
 other code means that there is no decision, so do not release. See
-docs/guides/gate.md.
+docs/guides/gate.md, and docs/guides/exceptions.md for exceptions, emergency
+releases and "mode: warn", which records a refusal but exits with 0.
 `
 
 export function addGateCommand(program: Command): void {
@@ -50,6 +52,11 @@ export function addGateCommand(program: Command): void {
       (value: string, earlier: string[] = []) => [...earlier, value],
     )
     .option('--explain', 'show the chain from the artifact to its reviews, and where it breaks')
+    .option(
+      '--emergency <reason>',
+      'release without the missing evidence, if the rules allow it; somebody must approve it afterwards',
+      shortText,
+    )
   withRules(gate)
     .option('--key <file>', 'private key that signs the request and the decision, instead of the node')
     .addOption(oidcOption())
@@ -73,6 +80,7 @@ export function addGateCommand(program: Command): void {
       const { showCoverage } = await import('./coverage.ts')
       await showCoverage(optionsOf<CoverageOptions>(command))
     })
+  addExceptionCommand(gate, program)
   addServeCommand(gate, program)
   addSnapshotCommand(gate, program)
 }

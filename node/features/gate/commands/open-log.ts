@@ -5,6 +5,7 @@ import { openSigner } from '../../../cli/open-signer.ts'
 import { PATIENT_S } from '../../../cli/options.ts'
 import { printWarning } from '../../../cli/output.ts'
 import { createProgress } from '../../../cli/progress.ts'
+import type { Target } from '../../../client/rpc.ts'
 import type { RecentEvents } from '../../../history/recent-events.ts'
 import { GateLog, type Reading, type Wanted } from '../gate-log.ts'
 import { gateRecorder, type RecordEvents } from '../record.ts'
@@ -42,15 +43,17 @@ export async function openLog(
   wanted: Wanted,
   onSlow?: (notice: string) => void,
 ): Promise<GateLog> {
-  const { rpc, key, secretEnv, timeout = PATIENT_S } = options
-  const token = await gateToken(options)
-  const record = gateRecorder({
-    target: { rpc, ...(token !== undefined && { token }) },
-    signer: key === undefined ? undefined : await openSigner(key),
-    secretEnv,
-    limitMs: 1_000 * timeout,
-  })
+  const { record, target } = await openRecorder(options)
+  const { token } = target
   const reading = { ...readingOf({ ...options, ...(token && { token }) }), ...(onSlow && { onSlow }) }
   const recordAsGate: RecordEvents = (events) => record(events).catch(adviseGateRole)
   return GateLog.open(reading, recordAsGate, wanted).catch(adviseGateRole)
+}
+
+export async function openRecorder(options: LogOptions): Promise<{ record: RecordEvents; target: Target }> {
+  const { rpc, key, secretEnv, timeout = PATIENT_S } = options
+  const token = await gateToken(options)
+  const target = { rpc, ...(token !== undefined && { token }) }
+  const signer = key === undefined ? undefined : await openSigner(key)
+  return { record: gateRecorder({ target, signer, secretEnv, limitMs: 1_000 * timeout }), target }
 }

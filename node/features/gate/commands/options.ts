@@ -20,6 +20,8 @@ export interface AskOptions extends LogOptions {
   /** One artifact, or an image index and then its manifests. */
   readonly artifact?: readonly string[]
   readonly explain?: boolean
+  /** The reason for an emergency release. */
+  readonly emergency?: string
 }
 
 export interface CoverageOptions extends LogOptions {
