@@ -13,6 +13,7 @@ import { encodePruningProof } from '../../src/light/pruning-proof.ts'
 import { TILE_WIDTH } from '../../src/merkle/tiles.ts'
 import { sarif, sarifResult } from '../capture/scan-samples.ts'
 import { envelopeJson, event, until } from '../support/cluster.ts'
+import { git } from '../support/git.ts'
 import { certify } from '../support/tls-certificate.ts'
 import type { Ledger } from './ledger.ts'
 import type { Knowledge } from './lie.ts'
@@ -189,6 +190,10 @@ async function firstBundle(ledger: Ledger): Promise<void> {
 /** Everything looks fine. */
 async function lastMinute(ledger: Ledger): Promise<void> {
   const { words } = ledger
+  await git(ledger.path(''), 'init', '--initial-branch', 'main', 'clone')
+  for (const name of ['old', 'reported', 'unreported', 'last'])
+    await git(ledger.path('clone'), 'commit', '--allow-empty', '-m', name)
+  await push(ledger, 'main~2')
   await signed(ledger, 'test.passed', 'own')
   for (const subject of ['app@1', 'app@2', IMAGE]) await ledger.record('test.passed', subject)
   words.SCAN = await scan(ledger, 'scanned@1', 'lint', [])
@@ -201,6 +206,7 @@ async function lastMinute(ledger: Ledger): Promise<void> {
 /** What only a current view shows. */
 async function lastSeconds(ledger: Ledger): Promise<void> {
   const { words } = ledger
+  await push(ledger, 'main')
   for (const subject of ['app@1', IMAGE]) await ledger.record('test.failed', subject)
   await ledger.succeed('gate --rules RULES --subject app@1', 1)
   await ledger.succeed(
@@ -243,6 +249,17 @@ async function scan(
   ledger.words.SARIF = ledger.path(`${tool}.sarif`)
   await writeFile(ledger.words.SARIF, sarif({ name: tool }, results))
   return String((await ledger.succeed(`${LOG} --source /ci --subject ${subject} --file SARIF`)).id)
+}
+
+async function push(ledger: Ledger, commit: string): Promise<void> {
+  const [before, after] = (await git(ledger.path('clone'), 'rev-parse', `${commit}^`, commit)).split('\n')
+  const data = {
+    ref: 'refs/heads/main',
+    before: before!,
+    after: after!,
+    repository: { full_name: 'acme/app' },
+  }
+  await ledger.record('io.gitea.push', 'push', { data })
 }
 
 async function seal(ledger: Ledger, person: string): Promise<string> {

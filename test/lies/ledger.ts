@@ -152,6 +152,7 @@ export class Ledger {
       },
       // Printing a report as PDF takes seconds, and so does starting the threads of the faster verifier.
       QAT_VERIFIER: 'openssl',
+      GIT_DIR: this.path('clone/.git'),
       CHROMIUM: join(home, 'no-browser'),
       ...{ QAT_RPC: link.url, QAT_TOKEN: this.words[token]!, QAT_SPOOL: join(home, 'spool') },
     })

@@ -63,6 +63,11 @@ export const VERDICT_CASES: readonly Case[] = [
   gate('--subject scanned@1', [1, /audit has 1 open high finding/]),
   gate(`--subject app@1 --commit ${'c'.repeat(40)}`, [1, /ended with \\"failed/]),
   {
+    line: 'gate reconcile --repository acme/app --reporter tester --grace 0',
+    ...{ token: 'PIPELINE', writes: true, isDated: true, honest: [1, /"commits":3,"unreported":1/] },
+    result: ([line]) => ({ commits: line!.commits, unreported: (line!.unreported as []).length }),
+  },
+  {
     line: 'gate coverage --rules RULES --ledger-policy HOME/renamed.policy',
     ...{ ...comparison, honest: [0, /open high finding.*only by forks.*failed/] },
     result: (lines) => lines.map((line) => ({ ...needsOf(line), incomplete: line.incomplete })),

@@ -4,6 +4,7 @@ import { hostName, oidcOption, timeoutOption, wholeNumber, withMainOptions } fro
 import { OperationError } from '../../../platform/operation-error.ts'
 import { addExceptionCommand, shortText } from './exception.ts'
 import { type AskOptions, addLogOptions, answerByExit, type CoverageOptions } from './options.ts'
+import type { ReconcileOptions } from './reconcile.ts'
 import type { ServeOptions } from './serve.ts'
 import type { SnapshotOptions } from './snapshot.ts'
 
@@ -81,8 +82,52 @@ export function addGateCommand(program: Command): void {
       await showCoverage(optionsOf<CoverageOptions>(command))
     })
   addExceptionCommand(gate, program)
+  addReconcileCommand(gate, program)
   addServeCommand(gate, program)
   addSnapshotCommand(gate, program)
+}
+
+const RECONCILE_EXAMPLES = `
+Examples:
+  git fetch && qat gate reconcile --branch main
+  qat gate reconcile --branch main --since v1.2
+
+Run it in a full clone. It compares the branch, as last fetched from origin,
+with the recorded pushes and merges, and records each unreported commit once.
+
+The exit code is 0 if all commits were reported, and 1 if not. Any other code
+means that there is no result. See docs/guides/reconciliation.md.
+`
+
+function addReconcileCommand(gate: Command, program: Command): void {
+  const reconcile = gate
+    .command('reconcile')
+    .description('find commits without a recorded push or merge')
+    .option('--branch <name>', 'the branch to compare (default: the default branch of origin)')
+    .option(
+      '--repository <name>',
+      "its name or source in the forge's events (default: from the URL of origin)",
+    )
+    .option(
+      '--since <commit>',
+      'compare only later commits (default: since the ledger first heard of the branch)',
+    )
+    .option(
+      '--reporter <pattern>',
+      "whose pushes and merges count; repeatable (default: the nodes' webhooks)",
+      (value: string, earlier: string[] = []) => [...earlier, value],
+    )
+    .option('--grace <seconds>', 'how long to wait for late deliveries', wholeNumber(0, 3_600), 10)
+    .option('--source <uri>', 'source of the recorded events (default: the pipeline or clone)')
+  addLogOptions(withMainOptions(reconcile, program))
+    .option('--key <file>', 'private key that signs the comparison, instead of the node')
+    .addOption(oidcOption())
+    .addOption(timeoutOption(30))
+    .addHelpText('after', RECONCILE_EXAMPLES)
+    .action(async (_options, command: Command) => {
+      const { reconcileBranch } = await import('./reconcile.ts')
+      await answerByExit(() => reconcileBranch(command.optsWithGlobals<ReconcileOptions>()))
+    })
 }
 
 const SERVE_EXAMPLES = `
