@@ -495,6 +495,19 @@ export interface Methods {
         readonly severity: 'info' | 'warning' | 'critical'
         readonly on: boolean
       }[]
+      /** The sources that must report */
+      readonly sources?: {
+        readonly source: string
+        readonly type?: string
+        /** Such as 12h */
+        readonly maxSilence: string
+        /** Since when it must report */
+        readonly since: string
+        /** When it last reported since then; may be a minute out of date */
+        readonly lastEvent?: string
+        /** Whether it is over its limit; absent until the node has looked it up */
+        readonly silent?: boolean
+      }[]
     }
   }
   /** Acknowledges an alert. */
@@ -533,7 +546,7 @@ export interface Methods {
   /** Records new alert rules, which replace the active ones. */
   readonly 'alerts.setRules': {
     readonly params: {
-      /** Threshold, severity and "on" for each rule, by name. Omitted values get their defaults */
+      /** Threshold, severity and "on" for each rule, by name. Omitted values get their defaults. "sources" lists the required sources, which stay as they are if it is omitted */
       readonly rules: JsonObject
     }
     readonly result: {
@@ -544,6 +557,19 @@ export interface Methods {
         readonly threshold: number
         readonly severity: 'info' | 'warning' | 'critical'
         readonly on: boolean
+      }[]
+      /** The sources that must report */
+      readonly sources?: {
+        readonly source: string
+        readonly type?: string
+        /** Such as 12h */
+        readonly maxSilence: string
+        /** Since when it must report */
+        readonly since: string
+        /** When it last reported since then; may be a minute out of date */
+        readonly lastEvent?: string
+        /** Whether it is over its limit; absent until the node has looked it up */
+        readonly silent?: boolean
       }[]
     }
   }

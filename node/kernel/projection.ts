@@ -34,7 +34,7 @@ export async function* queryAll(
 }
 
 export interface Projected extends Paging {
-  readonly filter: EntryFilter
+  readonly filter: EntryFilter & Pick<EntryQuery, 'from'>
   readonly until: 'ordered' | 'final'
   /** Gets each matching entry once, in the order of the log. If it throws, the next update begins with the same entry. */
   readonly apply: (entry: EntryView) => void

@@ -11,6 +11,8 @@ export const SHARES = {
   import: 0.5,
   /** At full speed, the parity of a flushed table would delay several blocks. */
   parity: 0.15,
+  /** A new leader reads past entries for its alerts, and has to order, too. */
+  alerts: 0.1,
   /** Only this work can wait for a saturated node, because nothing but counts and lists depends on it. */
   counts: {
     /** A call waits for the index, or has lately. */

@@ -292,6 +292,8 @@ describe('the runbook of each alert about a cluster', function () {
       'time-stamp-late',
       // test/byzantine/late-blocks.long.test.ts causes it.
       'block-late',
+      // test/governance/alerts.long.test.ts causes them.
+      ...['source-overdue', 'exception-ends', 'emergency-unapproved', 'running-without-pass'],
     ]
     const missing = [...rules, ...Object.keys(BUILT_IN)].filter(
       (name) => !rehearsed.has(name) && !elsewhere.includes(name),

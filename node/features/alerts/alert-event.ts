@@ -3,8 +3,9 @@
  * All nodes use one source, and ids that follow from the alert. So two nodes cannot record the same step twice.
  */
 import { formatInstant, type JsonObject } from '../../../src/json.ts'
+import { ALERT_RULES_TYPE } from '../../history/model/silences.ts'
 import type { Reading } from './judge.ts'
-import { BUILT_IN, type Rule, type RuleName, type Rules, type Severity } from './rules.ts'
+import { BUILT_IN, type Rule, type RuleChange, type RuleName, type Severity } from './rules.ts'
 
 const PREFIX = 'dev.quantum-audit-trail.alert'
 
@@ -12,7 +13,7 @@ export const ALERT_TYPES = {
   opened: `${PREFIX}.opened.v1`,
   acknowledged: `${PREFIX}.acknowledged.v1`,
   ended: `${PREFIX}.ended.v1`,
-  rules: `${PREFIX}-rules.changed.v1`,
+  rules: ALERT_RULES_TYPE,
 } as const
 
 export const alertSource = (ledger: string): string => `//${ledger}/alerts`
@@ -64,8 +65,8 @@ export function endedEvent({ id, subject, rule, severity, text }: AlertFacts, pl
 }
 
 /** @param id different for each change */
-export function rulesEvent(id: string, rules: Rules, by: string, place: Place): JsonObject {
-  return eventOf('rules', id, 'alert-rules', place, { by, rules: rules as unknown as JsonObject })
+export function rulesEvent(id: string, change: RuleChange, by: string, place: Place): JsonObject {
+  return eventOf('rules', id, 'alert-rules', place, { by, ...(change as unknown as JsonObject) })
 }
 
 function eventOf(

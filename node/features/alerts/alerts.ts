@@ -11,6 +11,7 @@ import { ATTRIBUTE_BYTES_MAX } from '../../../src/limits.ts'
 import { claimsOf } from '../../api/entry-filter.ts'
 import { ownEvent } from '../../api/own-event.ts'
 import type { EntryView } from '../../api/results.ts'
+import { requiredSourcesFromJson, type SourceList } from '../../history/model/silences.ts'
 import { FINDING_EVENT_TYPE } from '../../kernel/finding-event.ts'
 import { ALERT_TYPES, alertSource } from './alert-event.ts'
 import { type OpenAlert, type Reading, type Topic, topicKey } from './judge.ts'
@@ -45,6 +46,8 @@ const TEXT_BYTES_MAX = 4_096
 export class Alerts {
   readonly #source: string
   rules: Rules = DEFAULT_RULES
+  /** Each declaration of the required sources, oldest first. */
+  sourceLists: readonly SourceList[] = []
   /** By id, oldest first. */
   readonly open = new Map<string, Alert>()
   /** Ended ones, the newest first. */
@@ -103,6 +106,9 @@ export class Alerts {
     const time = view.recorded ?? ''
     if (event.type === ALERT_TYPES.rules) {
       this.rules = recordedRules(data.rules)
+      if (data.sources === undefined) return
+      const sources = requiredSourcesFromJson(data.sources)
+      this.sourceLists = [...this.sourceLists, { index: view.index!, recordedMs: Date.parse(time), sources }]
       return
     }
     const id = short(data.alert, '"alert"')

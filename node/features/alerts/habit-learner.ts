@@ -8,6 +8,7 @@ import type { EntryView } from '../../api/results.ts'
 import { type DecodedBlock, type DecodedEntry, decodeView } from '../../kernel/decoded-entries.ts'
 import type { Kernel } from '../../kernel/kernel.ts'
 import { queryAll } from '../../kernel/projection.ts'
+import { pauseAfter, SHARES } from '../../platform/background-budget.ts'
 import { nextTurn, sleep } from '../../platform/clock.ts'
 import { readHabits, writeHabits } from './habit-file.ts'
 import { Habits } from './habits.ts'
@@ -18,8 +19,6 @@ const WEEK_MS = 604_800_000
 export const PAGE = 16
 /** A new leader has to order, too. So it reads the leaves from before its term at leisure, except for the last ones. */
 const RECENT_LEAVES = 10_000
-/** It then rests for nine times as long as a page has taken. */
-const REST_FACTOR = 9
 /** Limits the memory of applied blocks that wait. Older ones are left to a query. */
 const WAITING_BLOCKS_MAX = 4
 
@@ -132,7 +131,7 @@ export class HabitLearner {
     let startMs = clock.elapsed()
     const afterPage = async (next: number | undefined): Promise<void> => {
       if (next !== undefined && next < slowBefore)
-        await sleep(clock, REST_FACTOR * (clock.elapsed() - startMs))
+        await sleep(clock, pauseAfter(clock.elapsed() - startMs, SHARES.alerts))
       else await nextTurn(clock)
       startMs = clock.elapsed()
     }

@@ -4,7 +4,7 @@ import { type JsonObject, text } from '../../../src/json.ts'
 import { Hash, Time } from '../../api/results.ts'
 import { type Method, method } from '../../rpc/method.ts'
 import * as s from '../../rpc/schemas.ts'
-import { BUILT_IN, type RuleName, rulesFromJson, SEVERITIES } from './rules.ts'
+import { BUILT_IN, type RuleName, ruleChangeFromJson, SEVERITIES } from './rules.ts'
 import type { AlertWatch } from './watch.ts'
 import { SHAPES } from './webhook-message.ts'
 import { sendTest, type Webhook } from './webhooks.ts'
@@ -46,11 +46,28 @@ export const RuleView = Type.Object({
   on: Type.Boolean(),
 })
 
+export type SourceView = Static<typeof SourceView>
+export const SourceView = Type.Object({
+  source: Type.String(),
+  type: Type.Optional(Type.String()),
+  maxSilence: Type.String({ description: 'Such as 12h' }),
+  since: Type.Union([Time], { description: 'Since when it must report' }),
+  lastEvent: Type.Optional(
+    Type.Union([Time], { description: 'When it last reported since then; may be a minute out of date' }),
+  ),
+  silent: Type.Optional(
+    Type.Boolean({ description: 'Whether it is over its limit; absent until the node has looked it up' }),
+  ),
+})
+
+const Sources = Type.Optional(Type.Array(SourceView, { description: 'The sources that must report' }))
+
 export type AlertList = Static<typeof AlertList>
 export const AlertList = Type.Object({
   open: Type.Array(AlertView, { description: 'Most severe first' }),
   past: Type.Array(AlertView, { description: 'Newest first' }),
   rules: Type.Array(RuleView),
+  sources: Sources,
 })
 
 export function alertMethods(watch: AlertWatch, webhooks: () => readonly Webhook[]): readonly Method[] {
@@ -71,7 +88,7 @@ export function alertMethods(watch: AlertWatch, webhooks: () => readonly Webhook
       handle() {
         const rank = ({ severity }: AlertView) => SEVERITIES.indexOf(severity)
         const open = [...watch.late, ...alerts.open.values()].sort((a, b) => rank(b) - rank(a))
-        return { open, past: alerts.past, rules: rules() }
+        return { open, past: alerts.past, rules: rules(), sources: watch.sources.list() }
       },
     }),
     method({
@@ -95,17 +112,18 @@ export function alertMethods(watch: AlertWatch, webhooks: () => readonly Webhook
         rules: Type.Unsafe<JsonObject>({
           type: 'object',
           description:
-            'Threshold, severity and "on" for each rule, by name. Omitted values get their defaults',
+            'Threshold, severity and "on" for each rule, by name. Omitted values get their defaults. ' +
+            '"sources" lists the required sources, which stay as they are if it is omitted',
         }),
       }),
-      result: Type.Object({ rules: Type.Array(RuleView) }),
+      result: Type.Object({ rules: Type.Array(RuleView), sources: Sources }),
       needs: 'manage',
       errors: ['malformed', 'unavailable'],
       waits: true,
       async handle(given, { principal }) {
         const { name } = principal()
-        await watch.setRules(rulesFromJson(given.rules), name)
-        return { rules: rules() }
+        await watch.setRules(ruleChangeFromJson(given.rules), name)
+        return { rules: rules(), sources: watch.sources.list() }
       },
     }),
     method({

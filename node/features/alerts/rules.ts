@@ -1,6 +1,7 @@
 /** The rules for alerts: what is watched, and from which value on it is an alert. */
 import { FormatError } from '../../../src/errors.ts'
 import { fields, type Json, type JsonObject, object, oneOf } from '../../../src/json.ts'
+import { type RequiredSource, requiredSourcesFromJson } from '../../history/model/silences.ts'
 
 export const SEVERITIES = ['info', 'warning', 'critical'] as const
 export type Severity = (typeof SEVERITIES)[number]
@@ -226,6 +227,35 @@ export const BUILT_IN = builtIn({
     severity: 'warning',
     judge: 'ledger',
   },
+  'source-overdue': {
+    watches: 'how long a required source has been silent, as a multiple of its declared longest silence',
+    threshold: 1,
+    unit: 'times',
+    severity: 'critical',
+    judge: 'ledger',
+  },
+  'exception-ends': {
+    watches: 'how soon a gate exception expires',
+    threshold: 3,
+    unit: 'days',
+    severity: 'warning',
+    judge: 'ledger',
+    falls: true,
+  },
+  'emergency-unapproved': {
+    watches: 'how much of the time for its approval an emergency release has used without getting one',
+    threshold: 50,
+    unit: '%',
+    severity: 'critical',
+    judge: 'ledger',
+  },
+  'running-without-pass': {
+    watches: 'images without a pass in the newest snapshot of an environment',
+    threshold: 1,
+    unit: 'images',
+    severity: 'critical',
+    judge: 'ledger',
+  },
 })
 
 export type RuleName = keyof typeof BUILT_IN
@@ -247,6 +277,21 @@ export function rulesFromJson(value: Json | undefined): Rules {
     throw new FormatError('unknown-field', message)
   }
   return rulesWith(given)
+}
+
+export interface RuleChange {
+  readonly rules: Rules
+  /** If undefined, they stay as they are, so that a client which does not know of them cannot drop them. */
+  readonly sources?: RequiredSource[]
+}
+
+/** Reads a file of rules, which may list the required sources as `sources`. Throws FormatError. */
+export function ruleChangeFromJson(value: Json | undefined): RuleChange {
+  const { sources, ...rules } = object(value, 'The rules')
+  return {
+    rules: rulesFromJson(rules),
+    ...(sources !== undefined && { sources: requiredSourcesFromJson(sources) }),
+  }
 }
 
 /** Rules from the ledger. A newer node may have recorded some that this one does not know. */

@@ -22,12 +22,15 @@ import {
   rulesEvent,
 } from './alert-event.ts'
 import { type Alert, Alerts, FACT_TYPES } from './alerts.ts'
+import { GateReader } from './gate-reader.ts'
+import { GATE_RULES } from './gate-readings.ts'
 import { HabitLearner, PAGE } from './habit-learner.ts'
 import { HABIT_RULES } from './habits.ts'
 import { type Doubts, judge } from './judge.ts'
 import { OwnReadings } from './own-readings.ts'
 import { clusterReadings, Lasting, leaderlessReading } from './readings.ts'
-import { BUILT_IN, type Rules } from './rules.ts'
+import { RequiredSources } from './required-sources.ts'
+import { BUILT_IN, type RuleChange } from './rules.ts'
 import { type Begun, turnOf, Unrecorded, type UnrecordedAlert } from './unrecorded.ts'
 
 const ROUND_MS = 3_000
@@ -36,8 +39,12 @@ const SAVE_MS = 600_000
 const RECORDED_MS = 10_000
 const POLL_MS = 200
 
+type Task = 'round' | 'sources' | 'gates'
+
 export class AlertWatch {
   readonly alerts: Alerts
+  readonly sources: RequiredSources
+  readonly #gates: GateReader
   readonly #unrecorded = new Unrecorded()
   readonly #kernel: Kernel
   readonly #lasting = new Lasting()
@@ -48,15 +55,17 @@ export class AlertWatch {
   readonly #learner: HabitLearner
   /** The size of the log in the last round. */
   #sizeBefore = Number.POSITIVE_INFINITY
-  /** Why the last round failed. It is logged once. */
-  #problem: string | undefined
-  #isJudging = false
+  /** Why each task last failed. It is logged once. */
+  readonly #problems = new Map<Task, string>()
+  readonly #running = new Set<Task>()
 
   constructor(kernel: Kernel) {
     this.#kernel = kernel
     this.#own = new OwnReadings(kernel, this.#lasting)
     this.#learner = new HabitLearner(kernel)
     this.alerts = new Alerts(kernel.ledger)
+    this.sources = new RequiredSources(kernel, this.alerts)
+    this.#gates = new GateReader(kernel)
     const filters = [{ source: alertSource(kernel.ledger) }, ...FACT_TYPES.map((type) => ({ type }))]
     const paging = { limit: PAGE, afterPage: () => nextTurn(kernel.clock) }
     const apply = (entry: EntryView): void => this.alerts.add(entry)
@@ -68,7 +77,7 @@ export class AlertWatch {
   start(signal: AbortSignal): void {
     const { clock } = this.#kernel
     const stops = [
-      clock.every(ROUND_MS, () => void this.#round(signal)),
+      clock.every(ROUND_MS, () => void this.#alone('round', signal, () => this.#round(signal))),
       clock.every(SAVE_MS, () => void this.save()),
     ]
     signal.addEventListener('abort', () => stops.map((stop) => stop()), { once: true })
@@ -95,9 +104,9 @@ export class AlertWatch {
     return this.alerts.open.get(id) ?? alert
   }
 
-  async setRules(rules: Rules, by: string): Promise<void> {
+  async setRules(change: RuleChange, by: string): Promise<void> {
     const before = this.alerts.rules
-    await this.#kernel.outbox.record(rulesEvent(randomUUID(), rules, by, this.place))
+    await this.#kernel.outbox.record(rulesEvent(randomUUID(), change, by, this.place))
     await this.#until(() => this.alerts.rules !== before)
   }
 
@@ -141,26 +150,31 @@ export class AlertWatch {
     }
   }
 
-  async #round(signal: AbortSignal): Promise<void> {
-    if (this.#isJudging || signal.aborted) return
-    this.#isJudging = true
+  /** Runs a task, unless it is under way. */
+  async #alone(task: Task, signal: AbortSignal, work: () => Promise<void>): Promise<void> {
+    if (this.#running.has(task) || signal.aborted) return
+    this.#running.add(task)
     try {
-      const { size } = this.#kernel.reader.view().status
-      // A new leader first has to know what the one before it has recorded.
-      await this.#update()
-      await this.#judge(signal)
-      this.#sizeBefore = size
-      this.#problem = undefined
+      await work()
+      this.#problems.delete(task)
     } catch (error) {
-      // The node closes its store while a round may still be reading.
+      // The node closes its store while a task may still be reading.
       if (signal.aborted) return
       const problem = errorMessage(error)
-      if (problem !== this.#problem)
+      if (problem !== this.#problems.get(task))
         this.#kernel.logger.warn({ error: problem }, 'alert rules could not be evaluated')
-      this.#problem = problem
+      this.#problems.set(task, problem)
     } finally {
-      this.#isJudging = false
+      this.#running.delete(task)
     }
+  }
+
+  async #round(signal: AbortSignal): Promise<void> {
+    const { size } = this.#kernel.reader.view().status
+    // A new leader first has to know what the one before it has recorded.
+    await this.#update()
+    await this.#judge(signal)
+    this.#sizeBefore = size
   }
 
   async #judge(signal: AbortSignal): Promise<void> {
@@ -171,20 +185,28 @@ export class AlertWatch {
     const turn = turnOf(name, cluster)
     const habits = isLeader ? this.#learner.covering(this.#sizeBefore) : undefined
     if (!isLeader) this.#learner.pause()
-    const isOurs = ({ rule, node }: Alert) => {
+    const ofGates = isLeader ? this.#gates.covering(this.#sizeBefore) : undefined
+    const isOurs = ({ rule, node, subject }: Alert) => {
       // Without habits there are no readings, which would look as if all was well.
       if (HABIT_RULES.includes(rule)) return habits !== undefined
+      if (GATE_RULES.includes(rule)) return ofGates !== undefined
+      if (rule === 'source-overdue') return isLeader && !this.sources.isUnknown(subject)
       if (rule === 'final-lag') return isLeader || turn !== undefined
       return BUILT_IN[rule].judge === 'node' ? node === name || (isLeader && !isMember(node)) : isLeader
     }
     this.#lasting.startRound()
     const readings = await this.#own.read()
+    // Long searches must not delay the other rules, so the next round gets their results.
+    void this.#alone('sources', signal, () => this.sources.update(signal))
     if (isLeader) {
+      void this.#alone('gates', signal, () => this.#gates.update(signal))
       void this.#learner.learn(signal)
       readings.push(
         ...clusterReadings(cluster, this.#lasting, clock.elapsed()),
         ...this.alerts.facts,
         ...(habits?.readings(clock.now()) ?? []),
+        ...this.sources.readings(),
+        ...(ofGates ?? []),
       )
     }
     if (turn !== undefined) {

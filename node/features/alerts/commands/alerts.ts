@@ -42,6 +42,15 @@ Examples:
 
 A rule has a threshold and a severity (info, warning or critical), and can be
 disabled. A rule that the file omits gets its defaults.
+
+The file can also list the sources that must report, by patterns:
+
+  "sources": [
+    { "source": "https://github.com/acme/*", "type": "com.github.push",
+      "maxSilence": "3d" }
+  ]
+
+Without "sources", they stay as they are. An empty list removes them.
 `
 
 const TEST_EXAMPLES = `

@@ -9,10 +9,11 @@ import { printJson, printStatus, printText } from '../../../cli/output.ts'
 import { checkRange } from '../../../cli/time-options.ts'
 import { ledgerOf, readReply } from '../../../client/replies.ts'
 import { ask } from '../../../client/rpc.ts'
+import { requiredSourcesFromJson } from '../../../history/model/silences.ts'
 import { inFile, readJsonInput } from '../../../platform/files.ts'
 import { table } from '../../../platform/text.ts'
 import { NOT_REPLAYED, type Replayed, replay } from '../replay.ts'
-import { recordedRules, rulesFromJson } from '../rules.ts'
+import { type RuleChange, recordedRules, ruleChangeFromJson } from '../rules.ts'
 import { RULES_BYTES_MAX, rulesOf } from '../rules-reply.ts'
 import { WEEKS } from '../source-habit.ts'
 
@@ -32,7 +33,7 @@ export async function test(options: ReplayOptions): Promise<void> {
   checkRange(fromMs, toMs)
   const ledger = readReply(await ask(options, 'node.status'), ledgerOf)
   const entries = entriesOf(options, fromMs - WEEKS * WEEK_MS, toMs)
-  const found = await replay(entries, { ledger, rules: await rulesFor(options), fromMs, toMs })
+  const found = await replay(entries, { ledger, ...(await rulesFor(options)), fromMs, toMs })
   if (options.json) {
     for (const { reading, sinceMs, untilMs } of found) {
       const until = untilMs === undefined ? {} : { until: formatInstant(untilMs) }
@@ -46,11 +47,14 @@ export async function test(options: ReplayOptions): Promise<void> {
   printText(`Not replayed, because the ledger does not record what they measure: ${NOT_REPLAYED.join(', ')}.`)
 }
 
-async function rulesFor(options: ReplayOptions) {
+async function rulesFor(options: ReplayOptions): Promise<RuleChange> {
   const { rules } = options
-  if (rules === undefined) return recordedRules(readReply(await ask(options, 'alerts.list'), rulesOf))
+  if (rules === undefined) {
+    const active = readReply(await ask(options, 'alerts.list'), rulesOf)
+    return { rules: recordedRules(active), sources: readReply(active.sources ?? [], requiredSourcesFromJson) }
+  }
   const given = await readJsonInput(rules, RULES_BYTES_MAX)
-  return inFile(rules, () => rulesFromJson(object(given, 'The file')))
+  return inFile(rules, () => ruleChangeFromJson(object(given, 'The file')))
 }
 
 async function* entriesOf(options: ReplayOptions, fromMs: number, toMs: number): AsyncGenerator<EntryView> {
