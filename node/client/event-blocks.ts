@@ -89,8 +89,8 @@ export function entryOf({ envelope, index, submitter }: SignedPayload): EventEnt
 /** Only the administrators can write these. Their signatures tell, and not the type that an event claims to have. */
 const OF_ADMINS = /^dev\.quantum-audit-trail\.(?:decision|member)\./
 
-/** What only nodes observe: alerts and answers to them, who read entries, and destroyed keys. */
-const OF_NODES = /^dev\.quantum-audit-trail\.(?:alert|ledger|retention|sensitive|vault)\./
+/** What only nodes observe: alerts, their rules and answers to them, who read entries, and destroyed keys. */
+const OF_NODES = /^dev\.quantum-audit-trail\.(?:alert|alert-rules|ledger|retention|sensitive|vault)\./
 
 /** The types that an event may have when it is read, if its entry has this one. */
 export function typesAsRead(type: string): string[] {
