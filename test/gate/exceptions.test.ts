@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict'
 import { fittedToEntry } from '../../node/capture/evidence/scan.ts'
 import { summaryOf } from '../../node/capture/evidence/summary.ts'
+import { coverageOf } from '../../node/features/gate/commands/coverage.ts'
 import { readGateRules } from '../../node/features/gate/gate-rules.ts'
 import { outcomeOf } from '../../node/features/gate/judge.ts'
 import { relianceJson, relianceOf } from '../../node/history/declarations/exceptions.ts'
@@ -450,6 +451,25 @@ describe('an emergency release', () => {
     assert.match(new Governed().emergency({ emergency: {} }).why(), /^No security scan/)
   })
 
+  it('replaces the refusal in a pipeline, and is replaced by a later pass there', () => {
+    const gated = { ...GATED, reporters: ['release', 'pipeline'] }
+    const inPipeline = (ledger: Governed, type: string, name = 'gate.yaml') =>
+      ledger.by('pipeline', type, { policy: { name } }, { source: '/pipeline' })
+    const ledger = inPipeline(new Governed(), 'gate.refused').emergency().decide()
+    const other = inPipeline(new Governed(), 'gate.refused', 'legal.yaml').emergency().decide()
+    for (const each of [ledger, other]) each.settings = {}
+    assert.equal(ledger.why(gated), 'met')
+    assert.match(inPipeline(ledger, 'gate.refused').why(gated), /"refused"/)
+    assert.equal(inPipeline(ledger.wait(DAY), 'gate.passed').why(gated), 'met')
+    assert.match(other.why(gated), /"refused"/)
+    const unfounded = inPipeline(new Governed(), 'gate.refused').by(
+      'release',
+      'gate.passed',
+      ledger.raw[2]!.data as JsonObject,
+    )
+    assert.match(unfounded.why(gated), /"refused"/)
+  })
+
   it('is for its artifact or commit alone', () => {
     const ledger = new Governed().emergency({ artifact: digest('a'), commit: sha('m1') })
     assert.equal(ledger.why(SCAN, { subject: `r.example/app@${digest('a')}`, artifact: digest('a') }), 'met')
@@ -476,6 +496,20 @@ describe('warning mode', () => {
     assert.match(
       ledger.answer('own', { subject: APP }, { own: { types: ['gate.*'] } }),
       /ended with "warned"/,
+    )
+  })
+})
+
+describe('the coverage of subjects', () => {
+  it('takes no exception, environment or branch for a release', () => {
+    const ledger = new Governed().by('ci', 'build').grant({}, { subject: 'app@*' })
+    for (const type of ['snapshot.taken', 'reconciliation.finished']) ledger.log(type, {}, { subject: type })
+    const workloads = [{ name: 'all', subjects: ['*'], needs: [{ phase: 'test', evidence: SCAN }] }]
+    const rules = readGateRules(JSON.stringify({ workloads, ...ledger.settings }))
+    const covered = coverageOf(ledger.events, rules, ledger.events.at(-1)!.recordedMs)
+    assert.deepEqual(
+      covered.map(({ subject, judged }) => [subject, outcomeOf(judged)]),
+      [[APP, 'passed']],
     )
   })
 })

@@ -1,4 +1,5 @@
 /** Whether the evidence on one chain meets one requirement. */
+import { EMERGENCY } from '../../capture/exception-facts.ts'
 import { counted } from '../../platform/text.ts'
 import { commitsOf } from '../commits.ts'
 import { relianceOf } from '../declarations/exceptions.ts'
@@ -46,7 +47,7 @@ export function weigh<R extends Requirement>(
   const files = new ReportFiles(
     events.filter((each) => each.report && isHeard(each.reporter, reporters) && !ignores?.(each)),
   )
-  const current = inForce(heard.filter((item) => !files.isReadSince(item)))
+  const current = inForce(sinceEmergency(records, heard).filter((item) => !files.isReadSince(item)))
   if (!current.some(isFor)) {
     const unsigned = vouched.find(unverified)
     if (unsigned) return { against: unverified(unsigned)!, events: [unsigned] }
@@ -87,11 +88,28 @@ export function weigh<R extends Requirement>(
   )
 }
 
-/** Of each gate, on whichever machine it has run. That a signature was verified does not depend on any exception. */
+/** An emergency release is often made outside the pipeline that has refused it, so it replaces that gate's decisions of any source. */
+function sinceEmergency(records: Records, items: readonly EvidenceItem[]): EvidenceItem[] {
+  const passes = items.filter(
+    ({ type, facts }) =>
+      type === 'gate.passed' &&
+      facts?.reliance?.emergencies?.some(({ entry }) =>
+        records.exceptions.some((each) => each.index === entry && each.type === EMERGENCY),
+      ),
+  )
+  return items.filter(
+    ({ type, kind, index, series }) =>
+      !type.startsWith('gate.') ||
+      kind === 'verified provenance statement' ||
+      !passes.some((pass) => pass.index > index && pass.series === series),
+  )
+}
+
+/** Of each gate, wherever it has run. That a signature was verified does not depend on any exception. */
 function newestDecisions(items: readonly EvidenceItem[]): EvidenceItem[] {
   return firstOfEach(
     items.filter(({ type, kind }) => type === 'gate.passed' && kind !== 'verified provenance statement'),
-    ({ reporter, series }) => JSON.stringify([reporter, series]),
+    ({ series = '' }) => series,
   )
 }
 

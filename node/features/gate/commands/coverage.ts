@@ -1,7 +1,6 @@
 /** `qat gate coverage`: which evidence is missing, by subject and phase. */
 
 import { withoutVersion } from '../../../capture/evidence/scan.ts'
-import { EMERGENCY, EXCEPTION_TYPES } from '../../../capture/exception-facts.ts'
 import { printJson, printText, printWarning } from '../../../cli/output.ts'
 import { printAge } from '../../../cli/print-age.ts'
 import { commitsOf } from '../../../history/commits.ts'
@@ -19,6 +18,8 @@ import { readingOf, warnIfIncomplete } from './open-log.ts'
 import type { CoverageOptions } from './options.ts'
 
 const DAY = 86_400_000
+/** Their subjects may be whole services, old versions, environments or branches. */
+const OF_NO_RELEASE = /^(?:exception|emergency|vex|snapshot|reconciliation)\./
 
 export interface Covered {
   readonly subject: string
@@ -71,11 +72,7 @@ export function coverageOf(
   options: JudgeOptions = {},
 ): Covered[] {
   const judge = new Judge(events, rules, options)
-  // An exception may be for a whole service, or for an old version.
-  const named = events.filter(
-    ({ subject, type }) =>
-      (type === EMERGENCY || !EXCEPTION_TYPES.includes(type)) && workloadOf(subject, rules),
-  )
+  const named = events.filter(({ subject, type }) => !OF_NO_RELEASE.test(type) && workloadOf(subject, rules))
   const bySubject = Map.groupBy(named, ({ subject }) => subject)
   const recent = named.filter(({ recordedMs }) => recordedMs >= now - days * DAY)
   const newest = new Map(recent.map((event) => [withoutVersion(event.subject), event]))
