@@ -86,6 +86,10 @@ describe('the alerts about required sources and gates', function () {
     await until(async () => (await open(other)).length === RAISED.length)
     assert.deepEqual(await openRules(other), RAISED)
     const { sources } = await list(other)
+    assert.equal(
+      (await open(other)).find(({ rule }) => rule === 'source-overdue')!.since,
+      sources![0]!.lastEvent,
+    )
     assert.deepEqual(
       sources!.map(({ silent, lastEvent }) => [silent, typeof lastEvent]),
       [

@@ -42,9 +42,8 @@ interface Event extends RecordedEvent {
   readonly entry: string
 }
 
-interface Finding extends Pick<Reading, 'rule' | 'subject' | 'value' | 'text' | 'fact'> {
+interface Finding extends Reading {
   readonly event: Event
-  readonly sinceMs?: number
 }
 
 interface Environment {
@@ -92,13 +91,12 @@ export class GateReadings {
         .flatMap((each) => each.findings)
         .filter(({ event }) => nowMs - event.recordedMs < KEPT_MS),
     ]
-    return findings.map(({ event, sinceMs, subject, text, ...reading }) => ({
+    return findings.map(({ event, subject, text, ...reading }) => ({
       ...reading,
       ...(sensitive.has(event.index)
         ? { subject: event.subject, text: `See entry ${event.index}, which is marked as sensitive.` }
         : { subject: fitted(subject, ATTRIBUTE_BYTES_MAX), text: fitted(text, TEXT_BYTES_MAX) }),
       entry: event.entry,
-      ...(sinceMs !== undefined && { lastedMs: nowMs - sinceMs }),
     }))
   }
 

@@ -15,6 +15,8 @@ export interface Reading {
   readonly text: string
   /** How long it has lasted, if the value measures that. Such an alert need not wait any longer. */
   readonly lastedMs?: number
+  /** Likewise if the ledger shows when it began, in ms since 1970. */
+  readonly sinceMs?: number
   /** The entry that shows it first. */
   readonly entry?: string
   /** Names something that has happened, and does not pass by itself. Its alert ends when it is acknowledged. */
@@ -76,6 +78,7 @@ export function judge<A extends OpenAlert>(
   })
   const begun = [...high].flatMap(([key, reading]) => {
     if (reading.fact !== undefined) return hadAlert(reading) ? [] : { reading, sinceMs: nowMs }
+    if (reading.sinceMs !== undefined) return { reading, sinceMs: reading.sinceMs }
     if (reading.lastedMs !== undefined) return { reading, sinceMs: Math.round(nowMs - reading.lastedMs) }
     const sinceMs = sinceOf(key)
     return nowMs - sinceMs >= BEGIN_MS ? { reading, sinceMs } : []

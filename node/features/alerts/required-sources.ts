@@ -138,6 +138,5 @@ export function overdueReading(
   const sinceMs = lastMs ?? fromMs
   const since = `${lastMs === undefined ? 'it was declared at ' : ''}${spellTime(Math.floor(sinceMs / 1_000))}`
   const text = `${name} must report every ${durationText(maxMs / 1_000)}, and has been silent since ${since}.`
-  const lastedMs = nowMs - sinceMs
-  return { rule: 'source-overdue', subject: name, value: lastedMs / maxMs, lastedMs, text }
+  return { rule: 'source-overdue', subject: name, value: (nowMs - sinceMs) / maxMs, sinceMs, text }
 }
