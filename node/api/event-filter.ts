@@ -1,6 +1,6 @@
 /** The filter of `event.count` and `event.list`. Unlike the filter for entries, it selects single events of a batch. */
 
-/** What events can be filtered and counted by. history/activity.ts derives those that are not in the event itself. */
+/** What events can be filtered and counted by. history/activity/activity.ts derives those that are not in the event itself. */
 export const EVENT_ATTRIBUTES = [
   'source',
   'type',

@@ -4,7 +4,7 @@ import { PAYLOAD_TYPES, SUBMITTED } from '../../../src/ledger/payload-types.ts'
 import { claimsOf } from '../../api/entry-filter.ts'
 import { EVENT_ATTRIBUTES } from '../../api/event-filter.ts'
 import type { EntryView } from '../../api/results.ts'
-import { type Activity, activitiesIn } from '../../history/activity.ts'
+import { type Activity, activitiesIn, isByGate } from '../../history/activity/activity.ts'
 import { timestampMs } from '../../platform/timestamp-ms.ts'
 import { DECLARATIONS } from '../../sources/declarations.ts'
 
@@ -77,7 +77,7 @@ export function rowsOf(view: EntryView, activity: Activity, position: number): R
     subject: claim.subject,
     submitter: view.submitter ?? '',
     // Programs rely on this fallback. The pages use `namedActor`.
-    actor: (kind !== 'passed gate' && namedActor) || reporter.replace(/^webhook\//, ''),
+    actor: (!isByGate(kind) && namedActor) || reporter.replace(/^webhook\//, ''),
     namedActor,
     outcome,
     phase,

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict'
 import { hash } from 'node:crypto'
 import { PHASES } from '../../../node/capture/shorthand.ts'
 import { ROWS_VERSION } from '../../../node/features/counts/rows.ts'
-import { activitiesIn } from '../../../node/history/activity.ts'
-import { phaseOf } from '../../../node/history/phase.ts'
+import { activitiesIn } from '../../../node/history/activity/activity.ts'
+import { phaseOf } from '../../../node/history/activity/phase.ts'
 import { DECLARATIONS } from '../../../node/sources/declarations.ts'
 import { CONNECTORS } from '../../../node/sources/webhooks/connectors/list.ts'
 import { PAYLOAD_TYPES } from '../../../src/ledger/payload-types.ts'
@@ -52,6 +52,40 @@ describe('the activity of an event', () => {
       assert.deepEqual([sentence, outcome, phase], expected)
     })
   }
+
+  it('says what is unusual about the events of gates', () => {
+    const said = (type: string, data: object, subject = 'web@1') => read({ type, data, subject }).sentence
+    const [scope, commit] = [{ finding: 'CVE-1', by: 'ines' }, 'a'.repeat(40)]
+    const snapshot = {
+      asked: 7,
+      part: 1,
+      parts: 1,
+      running: 1,
+      results: [{ name: 'web', verdict: 'refused' }],
+    }
+    const branch = { repository: 'web', branch: 'main' }
+    const comparison = { ...branch, since: commit, tip: commit, commits: 5, unreported: 2, late: [] }
+    assert.deepEqual(
+      [
+        said('exception.granted', { ...scope, reason: 'No fix', seconds: 60 }),
+        said('exception.withdrawn', scope),
+        said('gate.passed', { needs: [{ exceptions: [{ entry: 1 }] }] }),
+        said('gate.warned', {}),
+        said('snapshot.taken', snapshot, 'production'),
+        said('reconciliation.unreported', { ...branch, commit }, 'web:main'),
+        said('reconciliation.finished', comparison, 'web:main'),
+      ],
+      [
+        'ines granted an exception for web 1 (CVE-1)',
+        'ines withdrew an exception for web 1 (CVE-1)',
+        'the gate allowed the release of web 1 by exception',
+        'the gate would have refused web 1 (warning mode)',
+        'the gate recorded what runs in production (1 image without a pass)',
+        'Found an unreported commit in web:main (aaaaaaaaaaaa)',
+        'Reconciled web:main (2 unreported commits)',
+      ],
+    )
+  })
 
   it('names the holder of a token only if a node has signed for it', () => {
     const event = { type: 'deploy', authid: 'dana' }

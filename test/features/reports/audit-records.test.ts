@@ -1,7 +1,7 @@
 /** Applications' audit records: what they are evidence of, whom they name, and what they say has changed. */
 import assert from 'node:assert/strict'
 import { actionOf, RECORD_ACTIONS } from '../../../node/capture/record-actions.ts'
-import { activitiesIn } from '../../../node/history/activity.ts'
+import { activitiesIn } from '../../../node/history/activity/activity.ts'
 import { actorText } from '../../../node/history/actors.ts'
 import { changeText, recordIn, withDisclosed } from '../../../node/history/audit-record.ts'
 import { RECORD_KINDS } from '../../../node/history/declarations/record-types.ts'

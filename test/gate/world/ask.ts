@@ -3,7 +3,7 @@ import { type GateRules, readGateRules } from '../../../node/features/gate/gate-
 import { Judge } from '../../../node/features/gate/judge.ts'
 import { readControlMap } from '../../../node/features/reports/controls/control-map.ts'
 import { answerAll } from '../../../node/features/reports/questions/answer-all.ts'
-import { phaseOf } from '../../../node/history/phase.ts'
+import { phaseOf } from '../../../node/history/activity/phase.ts'
 import type { Period } from '../../../node/history/read-period.ts'
 import type { RecordedEvent } from '../../../node/history/recorded-event.ts'
 import { type ReleaseEvent, releaseOf } from '../../../node/web/dashboard/releases/release.ts'

@@ -1,11 +1,11 @@
 /** Events with their entries. What they say is read here from the signed bytes, so verifying an entry covers it. */
-import type { EventFilter } from '../../../api/event-filter.ts'
+import { type EventFilter, FILTER_VALUES_MAX } from '../../../api/event-filter.ts'
 import type { EntryView } from '../../../api/results.ts'
 import { WrongAnswer } from '../../../api/wrong-answer.ts'
 import { activitiesOf, happenedMs, rowsOf } from '../../../features/counts/rows.ts'
 import { type Segment, SegmentBuilder } from '../../../features/counts/segment.ts'
 import { Selection } from '../../../features/counts/selection.ts'
-import type { Activity } from '../../../history/activity.ts'
+import type { Activity } from '../../../history/activity/activity.ts'
 import { call, checked } from './rpc.ts'
 
 export interface ListedEvent extends Activity {
@@ -67,4 +67,12 @@ export async function listEvents(filter: EventFilter, { limit, cursor, signal }:
       throw new WrongAnswer('It has an event twice.')
   })
   return { ...page, events: listed }
+}
+
+/** The distinct values, in lists that fit a filter. */
+export function chunksOf(values: readonly string[]): string[][] {
+  const distinct = [...new Set(values)]
+  return Array.from({ length: Math.ceil(distinct.length / FILTER_VALUES_MAX) }, (_, i) =>
+    distinct.slice(i * FILTER_VALUES_MAX, (i + 1) * FILTER_VALUES_MAX),
+  )
 }

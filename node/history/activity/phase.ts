@@ -1,6 +1,9 @@
 /** The phase of the software life cycle, from Plan to Monitor, that an event belongs to. */
-import type { EvidenceKind } from '../capture/declaration.ts'
-import type { Phase } from '../capture/shorthand.ts'
+import type { EvidenceKind } from '../../capture/declaration.ts'
+import { WITHDRAWN } from '../../capture/exception-facts.ts'
+import type { Phase } from '../../capture/shorthand.ts'
+import { SNAPSHOT_ASKED } from '../model/running.ts'
+import { RECONCILIATION_TYPES } from '../model/unreported.ts'
 
 /** All other kinds belong to `operate`. */
 const KIND_PHASES: Readonly<Partial<Record<EvidenceKind, Phase>>> = {
@@ -27,6 +30,13 @@ const KIND_PHASES: Readonly<Partial<Record<EvidenceKind, Phase>>> = {
   'report to an authority': 'monitor',
 }
 
+/** By the whole type, because applications use words such as "exception" in other senses. */
+const OWN_PHASES: ReadonlyMap<string, Phase> = new Map([
+  [WITHDRAWN, 'release'],
+  [SNAPSHOT_ASKED, 'operate'],
+  ...RECONCILIATION_TYPES.map((type) => [type, 'code'] as const),
+])
+
 /** The first part of a type that begins with one of these words decides. */
 const TYPE_WORDS: readonly (readonly [Phase, RegExp])[] = [
   ['plan', /^(plan$|issues?|ticket|milestone|project|discussion)/],
@@ -42,7 +52,7 @@ const TYPE_WORDS: readonly (readonly [Phase, RegExp])[] = [
 
 /** @param kind what the event is declared to be evidence of */
 export function phaseOf(type: string, kind?: EvidenceKind): Phase | undefined {
-  if (kind === undefined) return phaseInType(type)
+  if (kind === undefined) return OWN_PHASES.get(type) ?? phaseInType(type)
   // A pipeline counts as a test for a gate, but people look for it among the builds.
   if (kind === 'successful test' && phaseInType(type) === 'build') return 'build'
   return KIND_PHASES[kind] ?? 'operate'

@@ -3,29 +3,32 @@
  * show it. Pure.
  */
 
-import type { Json } from '../../src/json.ts'
-import { gatewayName } from '../api/own-event.ts'
+import type { Json } from '../../../src/json.ts'
+import { gatewayName } from '../../api/own-event.ts'
 import {
   type Declaration,
   type Evidence,
   type EvidenceKind,
   endingOf,
   type Outcome,
-} from '../capture/declaration.ts'
-import { kindInWords, scalarAt, withCustom } from '../capture/event-facts.ts'
-import { at, textAt } from '../capture/members.ts'
-import { actionOf } from '../capture/record-actions.ts'
-import type { Phase } from '../capture/shorthand.ts'
-import type { Signed } from '../client/envelope-events.ts'
-import { entryOf } from '../client/event-blocks.ts'
-import type { AuditEvent } from '../client/reader-types.ts'
+} from '../../capture/declaration.ts'
+import { kindInWords, scalarAt, withCustom } from '../../capture/event-facts.ts'
+import { WITHDRAWN } from '../../capture/exception-facts.ts'
+import { at, textAt } from '../../capture/members.ts'
+import { actionOf } from '../../capture/record-actions.ts'
+import type { Phase } from '../../capture/shorthand.ts'
+import type { Signed } from '../../client/envelope-events.ts'
+import { entryOf } from '../../client/event-blocks.ts'
+import type { AuditEvent } from '../../client/reader-types.ts'
+import { recordEnding } from '../declarations/plain.ts'
+import { RECORD_KINDS } from '../declarations/record-types.ts'
+import { PLAIN_WORDS } from '../declarations/words.ts'
+import { SNAPSHOT } from '../model/running.ts'
+import { recordedIn } from '../read-blocks.ts'
+import type { RecordedEvent } from '../recorded-event.ts'
 import { verbInType, verbOf } from './actions.ts'
-import { recordEnding } from './declarations/plain.ts'
-import { RECORD_KINDS } from './declarations/record-types.ts'
-import { PLAIN_WORDS } from './declarations/words.ts'
+import { gateDetail } from './gate-details.ts'
 import { phaseOf } from './phase.ts'
-import { recordedIn } from './read-blocks.ts'
-import type { RecordedEvent } from './recorded-event.ts'
 
 /** All texts come from the submitter. */
 export interface Activity {
@@ -59,6 +62,8 @@ export interface Activity {
 
 const ENVIRONMENTS = ['environment', 'deployment.environment', 'subject.content.environment.id', 'namespace']
 const OF_RECORDS: ReadonlySet<EvidenceKind> = new Set(Object.values(RECORD_KINDS).flat())
+/** Withdrawing an exception is no failure, and "success" would read as if all that runs had a pass. */
+const WITHOUT_OUTCOME: readonly string[] = [WITHDRAWN, SNAPSHOT]
 const OWN_ALERT = /^dev\.quantum-audit-trail\.alert\./
 const VERSIONED = /^([^@\s]+)@(v?\d[\w.+-]*)$/
 
@@ -92,8 +97,7 @@ function activityOf(event: AuditEvent, recorded: RecordedEvent, isOwn: boolean):
   const isRecord = evidence ? OF_RECORDS.has(evidence.kind) : !recorded.evidence && hasRecordFields(data)
   // A node also records the reads of people whom it does not know.
   const node = isOwn && !isRecord && kind !== 'read of the ledger' ? reporter : undefined
-  // A gate decides by itself, whoever has started the pipeline.
-  const namedActor = kind === 'passed gate' ? 'the gate' : (evidence?.actor ?? recorded.namedActor ?? node)
+  const namedActor = isByGate(kind) ? 'the gate' : (evidence?.actor ?? recorded.namedActor ?? node)
   // This prefix says that the event is not by whom it claims, so it must stay visible.
   const isForged = type.startsWith('not by ')
   const verb = isForged ? undefined : evidence ? declaredVerb(evidence, phase) : verbInType(type, subject)
@@ -101,11 +105,11 @@ function activityOf(event: AuditEvent, recorded: RecordedEvent, isOwn: boolean):
   const rule = OWN_ALERT.test(type) ? textAt(data, 'rule') : undefined
   const object = isRecord ? objectOf(data, subject) : (rule ?? subject.replace(VERSIONED, '$1 $2'))
   const findings = findingsOf(recorded, data)
-  const outcome = outcomeOf(recorded, evidence?.outcome)
+  const outcome = WITHOUT_OUTCOME.includes(type) ? undefined : outcomeOf(recorded, evidence?.outcome)
   const detail = isRecord
     ? purposeIn(data)
     : rule === undefined
-      ? detailOf(kind, data, findings?.critical)
+      ? (detailOf(kind, data, findings?.critical) ?? gateDetail(recorded, data))
       : `for ${subject}`
   const deed = verb === undefined ? `${action}, ${object}` : `${verb} ${object}`
   const said =
@@ -133,6 +137,9 @@ function activityOf(event: AuditEvent, recorded: RecordedEvent, isOwn: boolean):
     sentence,
   }
 }
+
+/** A gate judges by itself, whoever has started the pipeline. */
+export const isByGate = (kind: string | undefined): boolean => kind === 'passed gate' || kind === 'snapshot'
 
 const hasRecordFields = (data: Json | undefined) =>
   at(data, 'action') !== undefined && (at(data, 'object') ?? at(data, 'purpose')) !== undefined

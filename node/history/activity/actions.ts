@@ -1,6 +1,6 @@
 /** The verbs for events: by what they are evidence of, or else by their type. Each fits between an actor and a subject. */
-import type { Evidence, EvidenceKind } from '../capture/declaration.ts'
-import { kindInWords } from '../capture/event-facts.ts'
+import type { Evidence, EvidenceKind } from '../../capture/declaration.ts'
+import { kindInWords } from '../../capture/event-facts.ts'
 
 /** The verb for a success, that for a failure, and the one for any other outcome, which claims neither. */
 type Verbs = readonly [success: string, failure?: string, other?: string]
@@ -51,7 +51,8 @@ const VERBS: Readonly<Record<EvidenceKind, Verbs>> = {
 }
 
 /** Undefined if no verb is true of this outcome. */
-export function verbOf({ kind, outcome }: Evidence): string | undefined {
+export function verbOf({ kind, outcome, word }: Evidence): string | undefined {
+  if (kind === 'passed gate' && word === 'warned') return 'would have refused'
   const [success, failure, other] = VERBS[kind]
   return outcome === 'success' ? success : outcome === 'failure' ? failure : other
 }
@@ -62,9 +63,14 @@ const DEED =
 
 const OWN_VERBS: ReadonlyMap<string, string> = new Map([
   ['alert ended', 'resolved the alert'],
+  ['alert rules changed', 'changed the'],
   ['exception withdrawn', 'withdrew an exception for'],
   ['gate asked', 'asked the gate for'],
   ['push', 'pushed'],
+  ['reconciliation started', 'began to reconcile'],
+  ['reconciliation finished', 'reconciled'],
+  ['reconciliation unreported', 'found an unreported commit in'],
+  ['snapshot asked', 'began a snapshot of'],
 ])
 
 /** Such as "closed issue" for `com.github.issues.closed`. Undefined if the type names no deed. */
@@ -73,7 +79,7 @@ export function verbInType(type: string, subject: string): string | undefined {
   if (type === subject.toLowerCase().replaceAll(' ', '.')) return 'logged'
   const words = kindInWords(type)
   const [, thing, deed] = DEED.exec(words) ?? []
-  return thing === undefined
+  return thing === undefined || OWN_VERBS.has(words)
     ? OWN_VERBS.get(words)
     : `${deed} ${thing.replace(/^issues$/, 'issue').replace(/(?<=^(?:pipeline|task|testsuite))run$/, '')}`
 }
