@@ -4,6 +4,7 @@ import type { Browser, Page } from 'playwright-core'
 import type { AlertList } from '../../node/features/alerts/methods.ts'
 import { startCluster, type TestCluster, until } from '../support/cluster.ts'
 import { assertAccessible, launchChromium } from './chromium.ts'
+import { assertUsable } from './release-ledger.ts'
 
 describe('alerts in the dashboard', function () {
   this.timeout(90_000)
@@ -53,6 +54,35 @@ describe('alerts in the dashboard', function () {
     assert.equal(await threshold('final-lag').inputValue(), '0')
     await page.click('text=Discard')
     assert.equal(await threshold('final-lag').inputValue(), '30')
+  })
+
+  it('let an administrator require a source, and keep the rules and the other sources', async () => {
+    const declare = async (maxSilence: string) => {
+      await page.fill('[name=source]', 'https://ci.example/*')
+      await page.fill('[name=maxSilence]', maxSilence)
+      await page.click('text=Require this source')
+    }
+    const row = page.locator('.states li', { hasText: 'https://ci.example/*' })
+    await open('#/alerts?tab=sources')
+    await page.waitForSelector('text=No source is required')
+    await declare('soon')
+    await page.waitForSelector('[role=alert]:has-text("12h")')
+    assert.equal(await page.inputValue('[name=maxSilence]'), 'soon')
+    await setRules({
+      'source-overdue': { severity: 'info' },
+      'exception-ends': { threshold: 5 },
+      sources: [{ source: '//scanner', type: 'scan.*', maxSilence: '3d' }],
+    })
+    await declare('1s')
+    await row.getByText('Overdue').waitFor()
+    await assertUsable(page)
+    await declare('12h')
+    await row.getByText('Longest silence: 12h').waitFor()
+    await row.getByText('Remove').click()
+    await row.waitFor({ state: 'detached' })
+    assert.deepEqual(await page.locator('.states a').allTextContents(), ['//scanner (scan.*)'])
+    await open('#/alerts?tab=rules')
+    assert.equal(await threshold('exception-ends').inputValue(), '5')
   })
 
   it('are named on the Overview, although all entries are final', async () => {

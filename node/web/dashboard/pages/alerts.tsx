@@ -1,6 +1,7 @@
 /** What is wrong? Open and resolved alerts, and the rules that raise them. */
 import { AlertLists } from '../alerts/list.tsx'
 import { Rules } from '../alerts/rules.tsx'
+import { RequiredSources } from '../alerts/sources.tsx'
 import { Card, Empty, PageHeader, Problem, Tabs } from '../components/index.ts'
 import { access, may } from '../ledger/access.ts'
 import { alerts, alertsProblem } from '../parts/alert-list.ts'
@@ -10,7 +11,10 @@ import { linkTo, route } from '../parts/route.ts'
 export function Alerts() {
   return (
     <>
-      <PageHeader title="Alerts" note="Problems of the cluster and its sources, as this node reports them." />
+      <PageHeader
+        title="Alerts"
+        note="Problems of the cluster, its sources and the releases, as this node reports them."
+      />
       <Content />
     </>
   )
@@ -27,10 +31,11 @@ function Content() {
     )
   }
   const list = alerts.value
-  const isRules = route.value.query.get('tab') === 'rules'
+  const tab = ['rules', 'sources'].find((each) => each === route.value.query.get('tab'))
   const tabs = [
-    { label: 'Alerts', href: linkTo(['alerts']), isCurrent: !isRules, count: list?.open.length },
-    { label: 'Rules', href: linkTo(['alerts'], { tab: 'rules' }), isCurrent: isRules },
+    { label: 'Alerts', href: linkTo(['alerts']), isCurrent: !tab, count: list?.open.length },
+    { label: 'Rules', href: linkTo(['alerts'], { tab: 'rules' }), isCurrent: tab === 'rules' },
+    { label: 'Required sources', href: linkTo(['alerts'], { tab: 'sources' }), isCurrent: tab === 'sources' },
   ]
   return (
     <>
@@ -38,7 +43,9 @@ function Content() {
       {alertsProblem.value && (
         <Problem>The alerts could not be loaded. {visible(alertsProblem.value)}</Problem>
       )}
-      {list && (isRules ? <Rules rules={list.rules} /> : <AlertLists open={list.open} past={list.past} />)}
+      {list && !tab && <AlertLists open={list.open} past={list.past} />}
+      {list && tab === 'rules' && <Rules rules={list.rules} />}
+      {list && tab === 'sources' && <RequiredSources sources={list.sources ?? []} />}
     </>
   )
 }
