@@ -13,7 +13,7 @@ import { freePorts } from '../support/free-ports.ts'
 import { assertAccessible, openPage } from './chromium.ts'
 
 /** The types that each token may record and read. */
-const TOKENS = { ci: ['*'], 'release-gate': ['*'], intern: ['*'], limited: ['deploy'] }
+const TOKENS = { ci: ['*'], 'release-gate': ['*'], security: ['*'], intern: ['*'], limited: ['deploy'] }
 type Name = keyof typeof TOKENS
 
 const tokenOf = (name: Name) => `${name}-`.padEnd(43, 'x')

@@ -86,7 +86,7 @@ describe('the Releases page', function () {
     const line = await row('web@1').locator('.phase-line').getAttribute('aria-label')
     assert.match(line!, /Code: 0 events; Build: 1 event; Test: 2 events, with a problem; /)
     await assertUsable(page)
-    await page.click('text=With a refusal')
+    await page.click('text=Refusals')
     await row('web@2').waitFor({ state: 'detached' })
     await textOf('web@1')
     await page.fill('#search', 'nothing')

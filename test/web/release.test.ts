@@ -126,7 +126,7 @@ describe('a release', () => {
 describe("the Overview's status line", () => {
   const problems = (...logged: Logged[]) => {
     const events = eventsOf(logged).toReversed()
-    const decisions = events.filter(({ type }) => type.startsWith('gate.'))
+    const decisions = events.filter(({ type }) => type !== 'deploy')
     const gates = { ungated: ungatedAmong(events.filter(isLive), decisions), hasGate: decisions.length > 0 }
     return openProblems({ gates }).map(({ tone, title }) => `${tone}: ${title}`)
   }
@@ -147,6 +147,28 @@ describe("the Overview's status line", () => {
       'bad: web@1 was deployed to eu-1 although a gate had refused it.',
       'warn: web@2 was deployed to production without passing a gate.',
     ])
+  })
+
+  it('names a deployment after a warning, or after the end of an exception', () => {
+    const passUntil = (ms: number): Logged => {
+      const exceptions = [
+        { entry: 1, subject: 'web@*', evidence: need.evidence, until: new Date(ms).toISOString() },
+      ]
+      return ['gate', 'gate.passed', { policy, needs: [{ ...MET.needs[0]!, exceptions }] }]
+    }
+    const withdrawal = (subject: string): Logged => ['security', 'exception.withdrawn', {}, { subject }]
+    const [live, ended] = [
+      deploy('production'),
+      ['warn: web@1 was deployed to production after its pass had ended.'],
+    ]
+    assert.deepEqual(problems(passUntil(2), live), [])
+    assert.deepEqual(problems(passUntil(1), live), ended)
+    assert.deepEqual(problems(passUntil(1), PASS, live), [])
+    assert.deepEqual(problems(passUntil(1), ['intern', 'gate.passed', MET], live), ended)
+    assert.deepEqual(problems(passUntil(9), withdrawal('web@*'), live), ended)
+    assert.deepEqual(problems(passUntil(9), withdrawal('api@*'), live), [])
+    assert.deepEqual(problems(passUntil(9), live, withdrawal('web@*')), [])
+    assert.match(problems(['gate', 'gate.warned', REFUSAL[2]!], live)[0]!, /^warn: .* would have refused it/)
   })
 
   it("finds the decision for a platform's deployment by its commit", () => {

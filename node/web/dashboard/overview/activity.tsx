@@ -12,11 +12,14 @@ import { ACTIVITY_SHOWN, type Summary } from './summary.ts'
 /** What nodes record about their own routine. Their alerts have the status line and a page of their own. */
 const HOUSEKEEPING =
   /^(?:qkd\.link|dev\.quantum-audit-trail\.(?:epoch|time-stamp|ledger\.queried|retention\.pruned|alert\.(?:opened|ended)))\./
+/** These run on a schedule, and are news only if they have found something. */
+const COMPARISONS = /^(?:snapshot\.(?:asked|taken)|reconciliation\.(?:started|finished))$/
 /** The first page is enough unless it has housekeeping, and listing a sensitive entry counts as reading it. */
 const PAGE_SIZES = [ACTIVITY_SHOWN, 20, 100, 100]
 
-const isHousekeeping = ({ event, reporter }: ListedEvent) =>
-  reporter.startsWith('node ') && HOUSEKEEPING.test(event.type)
+const isHousekeeping = ({ event, reporter, detail }: ListedEvent) =>
+  (reporter.startsWith('node ') && HOUSEKEEPING.test(event.type)) ||
+  (COMPARISONS.test(event.type) && detail === undefined)
 
 async function loadActivity(filter: EventFilter, signal: AbortSignal): Promise<ListedEvent[]> {
   const found: ListedEvent[] = []

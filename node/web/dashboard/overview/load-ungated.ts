@@ -1,8 +1,10 @@
 /** Compares the latest deployments of a period with the decisions of gates, in a bounded number of requests. */
-import { type EventFilter, FILTER_VALUES_MAX } from '../../../api/event-filter.ts'
+import type { EventFilter } from '../../../api/event-filter.ts'
 import { DECISION_TYPES } from '../../../features/gate/recorded-decision.ts'
+import { relianceOf } from '../../../history/declarations/exceptions.ts'
 import { access } from '../ledger/access.ts'
-import { listEvents } from '../ledger/events.ts'
+import { chunksOf, listEvents } from '../ledger/events.ts'
+import { updateFilters } from '../releases/load-exceptions.ts'
 import { isVersioned, type ReleaseEvent, releaseEvent } from '../releases/release.ts'
 import { patiently } from '../search/finding.ts'
 import { COUNTED } from './summary.ts'
@@ -10,6 +12,7 @@ import { isLive, type Ungated, ungatedAmong } from './ungated.ts'
 
 const LIST_MAX = 100
 const PAGES_MAX = 5
+const FILTERS_MAX = 10
 
 export interface GateCheck {
   /** The latest first. */
@@ -28,12 +31,12 @@ export async function loadUngated(period: EventFilter, signal: AbortSignal): Pro
   const deployments = events.map(releaseEvent).filter(isLive)
   if (deployments.length === 0) return none
 
-  const decisions = new Map<string, ReleaseEvent>()
+  const found = new Map<string, ReleaseEvent>()
   const find = async (filter: EventFilter, limit = LIST_MAX, pages = PAGES_MAX) => {
     let cursor: string | undefined
     do {
       const page = await list({ type: DECISION_TYPES, ...filter }, limit, cursor)
-      for (const listed of page.events) decisions.set(listed.key, releaseEvent(listed))
+      for (const listed of page.events) found.set(listed.key, releaseEvent(listed))
       cursor = page.next
     } while (cursor !== undefined && --pages > 0)
   }
@@ -44,12 +47,11 @@ export async function loadUngated(period: EventFilter, signal: AbortSignal): Pro
     // The index knows no artifacts, so those are looked for among the latest decisions.
     find({}, unnamed.length > 0 ? LIST_MAX : 1, 1),
   ])
-  return { ungated: ungatedAmong(deployments, [...decisions.values()]), hasGate: decisions.size > 0 }
-}
-
-function chunksOf(values: readonly string[]): string[][] {
-  const distinct = [...new Set(values)]
-  return Array.from({ length: Math.ceil(distinct.length / FILTER_VALUES_MAX) }, (_, i) =>
-    distinct.slice(i * FILTER_VALUES_MAX, (i + 1) * FILTER_VALUES_MAX),
+  const reliance = relianceOf([...found.values()].map(({ facts }) => facts?.reliance))
+  await Promise.all(
+    updateFilters(reliance)
+      .slice(0, FILTERS_MAX)
+      .map((filter) => find(filter)),
   )
+  return { ungated: ungatedAmong(deployments, [...found.values()]), hasGate: found.size > 0 }
 }

@@ -1,5 +1,4 @@
 /** One line that names the worst open problem. */
-import { useEffect, useState } from 'preact/hooks'
 import { Icon, type Tone, useLoaded } from '../components/index.ts'
 import { may } from '../ledger/access.ts'
 import { tick } from '../ledger/live.ts'
@@ -10,18 +9,25 @@ import { linkTo } from '../parts/route.ts'
 import { eventLink } from '../search/addresses.ts'
 import { badge } from '../verifier/trust.ts'
 import { explore } from './links.ts'
-import { loadUngated } from './load-ungated.ts'
 import { type OpenProblem, openProblems } from './problems.ts'
 import type { Summary } from './summary.ts'
+import type { Checks } from './use-checks.ts'
 
 const LINKS = {
   alerts: linkTo(['alerts']),
   network: linkTo(['network']),
+  snapshots: explore('all', 'kind:snapshot'),
   findings: explore('all', 'findings:critical'),
 }
 
-export function StatusLine({ summary }: { readonly summary: Summary | undefined }) {
-  const { tone, title, detail = '', page } = useStatus(summary)
+export function StatusLine({
+  summary,
+  checks,
+}: {
+  readonly summary: Summary | undefined
+  readonly checks: Checks
+}) {
+  const { tone, title, detail = '', page } = useStatus(summary, checks)
   return (
     <div class="status-line" data-tone={tone} role="status">
       <Icon name={tone} />
@@ -39,28 +45,21 @@ function Details({ page }: { readonly page: NonNullable<OpenProblem['page']> }) 
   return <a href={linkTo(['releases', page.release])}>View release</a>
 }
 
-function useStatus(summary: Summary | undefined): Omit<OpenProblem, 'tone'> & { readonly tone: Tone } {
+function useStatus(
+  summary: Summary | undefined,
+  checks: Checks,
+): Omit<OpenProblem, 'tone'> & { readonly tone: Tone } {
   const { value: cluster, problem } = useLoaded(
     (signal) => call('cluster.status', {}, { signal }),
     [tick.value],
   )
-  const [retries, setRetries] = useState(0)
-  // Only decisions before a deployment count, so the result changes only with the deployments.
-  const { value: gates, problem: gatesFailure } = useLoaded(
-    async (signal) => summary && loadUngated(summary.filter, signal),
-    [summary?.period, summary?.deployments, summary?.lastDeployedMs, retries],
-  )
-  useEffect(() => {
-    if (gatesFailure !== undefined) setRetries(retries + 1)
-  }, [tick.value])
   const hasAlerts = may('read-all')
   const [worst, ...others] = openProblems({
     distrust: badge.value.state === 'false' ? 'The badge at the top has the details.' : undefined,
     failure: problem ?? (hasAlerts ? alertsProblem.value : undefined),
     cluster,
     critical: summary?.critical,
-    gates,
-    gatesFailure,
+    ...checks,
     alerts: alerts.value?.open,
   })
   if (worst) {
@@ -69,7 +68,7 @@ function useStatus(summary: Summary | undefined): Omit<OpenProblem, 'tone'> & { 
     return { ...worst, detail: `${worst.detail ?? ''} ${more}` }
   }
   // Only what has been loaded can be called healthy.
-  if (!cluster || !gates || (hasAlerts && !alerts.value))
+  if (!cluster || !checks.gates || !checks.running || (hasAlerts && !alerts.value))
     return { tone: 'pending', title: 'Checking the ledger …' }
   const nodes = `${count(cluster.nodes.length, 'node is', 'nodes are')} online, and new entries become final.`
   return {

@@ -1,6 +1,7 @@
 /** The counts of the Overview. They are the node's claim: no proof covers a count. */
 import type { EventFilter } from '../../../api/event-filter.ts'
 import type { LedgerReader } from '../../../client/reader-types.ts'
+import { SNAPSHOT } from '../../../history/model/running.ts'
 
 type Call = LedgerReader['call']
 
@@ -57,12 +58,13 @@ async function loadPeriod(call: Call, period: Period, signal: AbortSignal) {
   }
   const total = async (own: EventFilter) =>
     (await call('event.count', { ...filter, ...own }, { signal })).total
-  const [events, deployments, failures, refusals, findings] = await Promise.all([
+  const [events, deployments, failures, refusals, findings, snapshots] = await Promise.all([
     countFitted(call, filter, signal),
     call('event.count', { ...filter, ...COUNTED.deployments.filter, facets: ['kind'] }, { signal }),
     total(COUNTED.failures.filter),
     total(COUNTED.refusals.filter),
     call('event.count', { openCritical: true }, { signal }),
+    call('event.count', { type: [SNAPSHOT] }, { signal }),
   ])
   return {
     period,
@@ -73,6 +75,7 @@ async function loadPeriod(call: Call, period: Period, signal: AbortSignal) {
     failures,
     refusals,
     critical: findings.critical,
+    snapshots: snapshots.total,
   }
 }
 

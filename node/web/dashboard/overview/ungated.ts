@@ -12,18 +12,24 @@ export interface Ungated extends Deployment {
 export const isLive = (event: ReleaseEvent): boolean =>
   evidenceIn([event], { kinds: ['deployment'] }).some(mayBeLive)
 
-/** In the order of `deployments`. */
+/**
+ * In the order of `deployments`.
+ * @param events the decisions, and the withdrawals and approvals of what they rely on
+ */
 export function ungatedAmong(
   deployments: readonly ReleaseEvent[],
-  decisions: readonly ReleaseEvent[],
+  events: readonly ReleaseEvent[],
 ): Ungated[] {
+  const { decisions = [], updates = [] } = Object.groupBy(events, ({ type }) =>
+    type.startsWith('gate.') ? 'decisions' : 'updates',
+  )
   // Platforms name a deployment in their own way, so only its commit or artifact ties it to a release.
   const unnamed = deployments.filter(({ subject }) => !isVersioned(subject))
   const bySubject = Map.groupBy([...deployments, ...decisions], ({ subject }) => subject)
   const judged = [...bySubject].flatMap(([subject, own]) => {
     const isDecided = own.some(({ type }) => type.startsWith('gate.'))
     const release = isDecided || isVersioned(subject) ? subject : undefined
-    const found = [...new Set([...own, ...(isDecided ? unnamed : [])])]
+    const found = [...new Set([...own, ...(isDecided ? [...unnamed, ...updates] : [])])]
     return releaseOf(subject, found).deployments.map((deployment) => ({ ...deployment, release }))
   })
   const byEvent = Map.groupBy(judged, ({ event }) => event)

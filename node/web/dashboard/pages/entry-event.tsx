@@ -1,7 +1,6 @@
 /** What one event says. Its values lead to the events that share them. */
 
-import { scalarAt } from '../../../capture/event-facts.ts'
-import { objectsAt } from '../../../capture/members.ts'
+import { EXCEPTION_TYPES } from '../../../capture/exception-facts.ts'
 import { recordType } from '../../../features/quantum/record-types.ts'
 import { actorText } from '../../../history/actors.ts'
 import { PhaseIcon, phaseLabel, Time } from '../components/index.ts'
@@ -11,9 +10,11 @@ import { factsOf } from '../parts/kinds.ts'
 import { linkTo } from '../parts/route.ts'
 import { CircuitOf } from '../quantum/drawing.tsx'
 import { See } from '../quantum/see.tsx'
+import { isVersioned } from '../releases/release.ts'
 import { searchLink } from '../search/addresses.ts'
 import { OutcomePill } from '../search/event-table.tsx'
 import { searchFor } from '../search/search.ts'
+import { GateFacts } from './entry-gate.tsx'
 import { RecordFacts } from './entry-record.tsx'
 import { Fact } from './fact.tsx'
 
@@ -24,9 +25,9 @@ export function EventFacts({ of }: { readonly of: ListedEvent }) {
   const { type, subject, source, time, id } = event
   const said: Readonly<Record<string, string | undefined>> = { By: actor, Outcome: outcome, Commit: commit }
   const facts = factsOf(event).filter(([label, value]) => said[label] !== value)
-  const needs = type === 'gate.refused' ? objectsAt(event.data, 'needs') : []
-  const reasons = needs.flatMap((need) => scalarAt(need, 'against') ?? [])
   const isGate = type.startsWith('gate.')
+  const hasRelease =
+    isGate || (EXCEPTION_TYPES.includes(type) && isVersioned(subject) && !subject.endsWith('@*'))
   const renamed: Readonly<Record<string, string | undefined>> = {
     Outcome: outcome && 'Stated outcome',
     By: isGate ? 'Requested by' : undefined,
@@ -42,7 +43,7 @@ export function EventFacts({ of }: { readonly of: ListedEvent }) {
       {actor === undefined && <Fact label="Reported by">{visible(reporter)}</Fact>}
       <Fact label="Subject">
         <SearchLink name="subject" value={subject} />
-        {isGate && (
+        {hasRelease && (
           <>
             {' · '}
             <a href={linkTo(['releases', subject])}>See the release</a>
@@ -55,11 +56,7 @@ export function EventFacts({ of }: { readonly of: ListedEvent }) {
           <OutcomePill outcome={outcome} />
         </Fact>
       )}
-      {reasons.map((reason, i) => (
-        <Fact key={i} label="Reason">
-          {visible(reason)}
-        </Fact>
-      ))}
+      <GateFacts of={of} />
       {time !== undefined && (
         <Fact label="Happened">
           <Time at={time.toUpperCase()} /> <span class="muted">by the sender's clock</span>

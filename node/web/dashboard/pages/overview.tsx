@@ -5,8 +5,10 @@ import { progress, tick } from '../ledger/live.ts'
 import { call } from '../ledger/rpc.ts'
 import { Activity } from '../overview/activity.tsx'
 import { EventsOverTime, Sources, Tiles } from '../overview/counts.tsx'
+import { RunningCard } from '../overview/running.tsx'
 import { StatusLine } from '../overview/status-line.tsx'
 import { loadSummary, PERIODS, type Period, type Summary, summaryVersion } from '../overview/summary.ts'
+import { useChecks } from '../overview/use-checks.ts'
 import { count, visible } from '../parts/format.ts'
 import { linkTo, route } from '../parts/route.ts'
 import { MixedNotice } from '../search/mixed.tsx'
@@ -19,6 +21,7 @@ export function Overview() {
     (signal) => loadSummary(call, chosen, signal),
     [chosen, version],
   )
+  const checks = useChecks(summary)
   const tabs = periods.map((since) => ({
     label: PERIODS[since].label,
     href: linkTo([], { since }),
@@ -32,9 +35,10 @@ export function Overview() {
       >
         <Tabs name="Period" tabs={tabs} isSegmented />
       </PageHeader>
-      <StatusLine summary={summary} />
+      <StatusLine summary={summary} checks={checks} />
       {problem && <Problem>The events could not be counted. {visible(problem)}</Problem>}
       <Tiles summary={summary} />
+      {checks.running && <RunningCard images={checks.running.images} />}
       {summary && <Events summary={summary} />}
     </>
   )

@@ -1,43 +1,63 @@
 /** The decision of a gate. This browser can verify who recorded it, but not that it is right, so a pass is never green. */
 import { gatewayName } from '../../../api/own-event.ts'
 import type { RecordedNeed } from '../../../features/gate/recorded-decision.ts'
+import { relianceOf } from '../../../history/declarations/exceptions.ts'
 import { Card, Hash, Icon, Pill, phaseLabel, Time, useLoaded } from '../components/index.ts'
 import { brief, visible } from '../parts/format.ts'
 import { eventLink } from '../search/addresses.ts'
 import { ask, refute, refuted, trusted, verifiedSize } from '../verifier/trust.ts'
 import type { LoadedRelease } from './load.ts'
-import type { Decision, Deployment, ReleaseEvent } from './release.ts'
+import { type Decision, type Deployment, lapseOf, type ReleaseEvent } from './release.ts'
 
 const VERDICTS = {
   refused: ['bad', 'Refused'],
+  warned: ['warn', 'Warned'],
   passed: ['ok', 'Passed'],
+  excepted: ['warn', 'Passed by exception'],
+  emergency: ['warn', 'Passed in an emergency'],
+  lapsed: ['bad', 'Pass has ended'],
   unsupported: ['warn', 'Unsupported claim'],
 } as const
 
 const CITED_SHOWN = 3
 
-export function Verdict({
-  decision,
-  isPartial,
-}: {
-  readonly decision: Decision | undefined
-  readonly isPartial: boolean
-}) {
+/** For a deployment without a pass: the tone, the mark in the list, and the notice on the page. */
+export const DOUBTS = {
+  refusal: ['bad', 'Despite a refusal', 'Deployed despite a refusal.'],
+  warning: ['warn', 'Despite a warning', 'Deployed despite a warning of the gate.'],
+  lapse: ['warn', 'After its pass had ended', 'Deployed after its pass had ended.'],
+  'no pass': ['warn', 'No gate pass found', 'Deployed, and no earlier gate pass was found.'],
+} as const
+
+function verdictOf(decision: Decision, { exceptionEvents, ledger }: LoadedRelease) {
+  const lapse = ledger && lapseOf(decision, exceptionEvents, ledger.timeMs)
+  const { exceptions, emergencies } = relianceOf(decision.needs)
+  const pass = lapse ? 'lapsed' : emergencies ? 'emergency' : exceptions ? 'excepted' : 'passed'
+  const [tone, word] = VERDICTS[decision.verdict === 'passed' ? pass : decision.verdict]
+  return { tone, word, lapse }
+}
+
+export function Verdict({ release }: { readonly release: LoadedRelease }) {
+  const {
+    standing: [decision],
+    isPartial,
+  } = release
   if (!decision) return <Pill tone="neutral">{isPartial ? 'No decision visible' : 'No decision'}</Pill>
-  const [tone, word] = VERDICTS[decision.verdict]
-  // A refusal could be among the events that were not read.
-  if (isPartial && tone === 'ok') return <Pill tone="pending">Passed, in a partial view</Pill>
+  const { tone, word, lapse } = verdictOf(decision, release)
+  // A refusal or a withdrawal could be among the events that were not read.
+  if (isPartial && decision.verdict === 'passed' && !lapse)
+    return <Pill tone="pending">{word}, in a partial view</Pill>
   return <Pill tone={tone}>{word}</Pill>
 }
 
 export function DeploymentWarning({ deployment: { despite } }: { readonly deployment: Deployment }) {
   if (despite === undefined) return null
-  return despite === 'refusal' ? (
-    <Pill tone="bad">Despite a refusal</Pill>
-  ) : (
-    <Pill tone="warn">No gate pass found</Pill>
-  )
+  const [tone, text] = DOUBTS[despite]
+  return <Pill tone={tone}>{text}</Pill>
 }
+
+const isExcepted = ({ isMet, exceptions, emergencies }: RecordedNeed) =>
+  isMet && (exceptions ?? emergencies) !== undefined
 
 export function DecisionCard({
   decision,
@@ -47,14 +67,16 @@ export function DecisionCard({
   readonly release: LoadedRelease
 }) {
   const { event, verdict, needs } = decision
-  const [tone] = VERDICTS[verdict]
+  const { tone, word, lapse } = verdictOf(decision, release)
+  const excepted = needs.filter(isExcepted)
   const unmet = needs.filter(({ isMet }) => !isMet)
   const headline = {
     refused:
       needs.length > 0
         ? `Refused: ${unmet.length} of ${needs.length} requirements not met`
         : 'Refused, with no reasons recorded',
-    passed: `Passed: ${needs.length} of ${needs.length} requirements met`,
+    warned: `Warned: ${unmet.length} of ${needs.length} requirements not met`,
+    passed: `${word}: ${needs.length - excepted.length} of ${needs.length} requirements met`,
     unsupported: 'Unsupported claim: it says “passed”, but lacks the reasons that a gate records',
   }[verdict]
   const previous = release.decisions.find(
@@ -62,7 +84,9 @@ export function DecisionCard({
       other.index < event.index && other.reporter === event.reporter && other.series === event.series,
   )
   const isRelaxed =
-    verdict === 'passed' && previous?.verdict === 'refused' && previous.event.rules !== event.rules
+    (verdict === 'passed' || verdict === 'warned') &&
+    previous?.verdict === 'refused' &&
+    previous.event.rules !== event.rules
   const { submitter = '' } = event.listed.view
   const isByNode = submitter.startsWith(gatewayName(''))
   return (
@@ -79,6 +103,10 @@ export function DecisionCard({
                 </p>
               ),
           )}
+          {lapse && <p class="decision-reason">The gate passed it, but {visible(lapse)}.</p>}
+          {verdict === 'warned' && (
+            <p>The gate let it proceed only because these requirements are in warning mode.</p>
+          )}
           <p class="small">
             Recorded by <b>{visible(event.reporter)}</b>{' '}
             {isByNode ? `(signed by ${visible(submitter)})` : 'with its own key'} at{' '}
@@ -88,7 +116,7 @@ export function DecisionCard({
         </div>
       </div>
       <ul class="needs">
-        {[...unmet, ...needs.filter(({ isMet }) => isMet)].map((need, i) => (
+        {[...new Set([...unmet, ...excepted, ...needs])].map((need, i) => (
           <Need key={i} need={need} release={release} />
         ))}
       </ul>
@@ -123,10 +151,14 @@ function Signature({ event: { index, listed } }: { readonly event: ReleaseEvent 
 }
 
 function Need({ need, release }: { readonly need: RecordedNeed; readonly release: LoadedRelease }) {
-  const { phase, evidence, isMet, against, entries, isOpenToAnybody } = need
+  const { phase, evidence, isMet, despite, against = despite, entries, isOpenToAnybody } = need
   return (
     <li>
-      <Pill tone={isMet ? 'ok' : 'bad'}>{isMet ? 'Met' : 'Not met'}</Pill>
+      {isExcepted(need) ? (
+        <Pill tone="warn">{need.emergencies ? 'Emergency' : 'Exception'}</Pill>
+      ) : (
+        <Pill tone={isMet ? 'ok' : 'bad'}>{isMet ? 'Met' : 'Not met'}</Pill>
+      )}
       <span>
         <span class="muted">{phaseLabel(phase)}:</span> {visible(evidence)}
       </span>

@@ -2,6 +2,7 @@
 import { RpcError } from '../../../api/errors.ts'
 import { type EventFilter, FACET_LIMIT_MAX, FILTER_VALUES_MAX } from '../../../api/event-filter.ts'
 import type { EntryView } from '../../../api/results.ts'
+import { EMERGENCY } from '../../../capture/exception-facts.ts'
 import { DECISION_TYPES } from '../../../features/gate/recorded-decision.ts'
 import { SHORT_DIGITS } from '../../../history/commits.ts'
 import { firstOfEach } from '../../../history/series.ts'
@@ -9,10 +10,12 @@ import { access } from '../ledger/access.ts'
 import { eventsIn, type ListedEvent, listEvents } from '../ledger/events.ts'
 import { call } from '../ledger/rpc.ts'
 import { pagesOf, patiently } from '../search/finding.ts'
+import { type LedgerState, loadLedgerState, updateFilters } from './load-exceptions.ts'
 import { isVersioned, type Release, type ReleaseEvent, releaseEvent, releaseOf } from './release.ts'
 
 const LIST_MAX = 100
 const CITED_MAX = 50
+const FILTERS_MAX = 4
 /** A text search reads entries. It goes this far back, unless its pages end earlier. */
 const SEARCH_MS = 30 * 86_400_000
 /** An artifact is often published just after the gate has passed it. */
@@ -24,6 +27,8 @@ const DEPLOYED: EventFilter = { kind: ['deployment'], subject: '*@*' }
 export const VIEWS = {
   all: [DECIDED, DEPLOYED],
   refused: [{ type: ['gate.refused'] }],
+  warned: [{ type: ['gate.warned'] }],
+  emergency: [{ type: [EMERGENCY] }],
   deployed: [DEPLOYED],
 } as const
 
@@ -70,6 +75,8 @@ export async function findSubjects(
 export interface LoadedRelease extends Release {
   /** The events of the entries that standing decisions cite, by index. Undefined if the entry was not read. */
   readonly cited: (index: number) => readonly ReleaseEvent[] | undefined
+  /** Only if it has exceptions or emergency releases, whose state depends on it. */
+  readonly ledger: LedgerState | undefined
   /** Events with its subject or its commit may be missing. */
   readonly isPartial: boolean
   /** It is partial because the node's index lacked the newest events. */
@@ -111,10 +118,15 @@ export async function loadRelease(subject: string, signal: AbortSignal): Promise
 
   await list({ subject: [subject] })
   // A flood of other events must not push the refusals or deployments out of the list.
-  const important = [...DECISION_TYPES.map((type) => ({ type: [type] })), { kind: ['deployment'] }]
+  const important = [
+    ...[...DECISION_TYPES, EMERGENCY].map((type) => ({ type: [type] })),
+    { kind: ['deployment'] },
+  ]
   if (isPartial) await Promise.all(important.map((filter) => list({ ...filter, subject: [subject] })))
 
-  const { anchor, standing, events } = release()
+  const { anchor, standing, events, reliance } = release()
+  const relied = [...new Set([...reliance.exceptions, ...reliance.emergencies].map(({ entry }) => entry))]
+  const ledger = relied.length > 0 ? await loadLedgerState(signal) : undefined
   // A release that is rolled back to has its evidence long before its newest event.
   const [newestMs = 0, oldestMs = 0] = [events[0] ?? anchor, events.at(-1) ?? anchor].map(
     (each) => each?.recordedMs,
@@ -125,7 +137,9 @@ export async function loadRelease(subject: string, signal: AbortSignal): Promise
     Promise.all(text ? ends.map((ms) => search(text, ms + SEARCH_AFTER_MS)) : [])
   const loadCommit = (short?: string) =>
     Promise.all([short && list({ commit: `${short}*` }), searchFor(short)])
-  const indexes = [...new Set(standing.flatMap(({ needs }) => needs.flatMap(({ entries }) => entries)))]
+  const indexes = [
+    ...new Set([...standing.flatMap(({ needs }) => needs.flatMap(({ entries }) => entries)), ...relied]),
+  ]
   const cited = new Map<number, ReleaseEvent[]>()
   await Promise.all([
     loadCommit(anchor?.commit?.slice(0, SHORT_DIGITS)),
@@ -137,6 +151,15 @@ export async function loadRelease(subject: string, signal: AbortSignal): Promise
       cited.set(index, eventsIn(view).map(releaseEvent))
     }),
   ])
+
+  if (ledger) {
+    const from = new Date(
+      Math.min(...relied.map((index) => cited.get(index)?.[0]?.recordedMs ?? 0)),
+    ).toISOString()
+    const filters = updateFilters(reliance)
+    isPartial ||= filters.length > FILTERS_MAX
+    await Promise.all(filters.slice(0, FILTERS_MAX).map((filter) => list({ ...filter, from })))
+  }
 
   const { commit } = release()
   if (commit !== anchor?.commit) await loadCommit(commit?.slice(0, SHORT_DIGITS))
@@ -151,7 +174,7 @@ export async function loadRelease(subject: string, signal: AbortSignal): Promise
     requests.length > 0 && list({ subject: some(requests.map((each) => each.subject)) }),
     heads.length > 0 && list({ commit: some(heads) }),
   ])
-  return { ...release(), cited: (index) => cited.get(index), isPartial, isBehind, isSearchCut }
+  return { ...release(), cited: (index) => cited.get(index), ledger, isPartial, isBehind, isSearchCut }
 }
 
 /** Undefined if it was pruned, or the reader may not see it. */

@@ -24,7 +24,8 @@ import { brief, count, visible } from '../parts/format.ts'
 import { linkTo, route } from '../parts/route.ts'
 import { eventLink } from '../search/addresses.ts'
 import { Reasons } from './chain.tsx'
-import { DecisionCard } from './decision.tsx'
+import { DecisionCard, DOUBTS } from './decision.tsx'
+import { ExceptionsCard } from './exceptions.tsx'
 import { IndexLag, useRelease } from './index-lag.tsx'
 import { type LoadedRelease, loadRelease } from './load.ts'
 import { Phases } from './phase-line.tsx'
@@ -109,13 +110,9 @@ function Body({ release }: { readonly release: LoadedRelease }) {
   return (
     <>
       {partial}
-      {doubtful && (
-        <Notice tone={doubtful.despite === 'refusal' ? 'bad' : 'warn'}>
-          <strong>
-            {doubtful.despite === 'refusal'
-              ? 'Deployed despite a refusal.'
-              : 'Deployed, and no earlier gate pass was found.'}
-          </strong>{' '}
+      {doubtful?.despite && (
+        <Notice tone={DOUBTS[doubtful.despite][0]}>
+          <strong>{DOUBTS[doubtful.despite][2]}</strong>{' '}
           <a href={eventLink(doubtful.event.listed)}>{brief(doubtful.event.listed.sentence)}</a>, recorded at{' '}
           <Time at={doubtful.event.recordedMs} />.
         </Notice>
@@ -127,6 +124,7 @@ function Body({ release }: { readonly release: LoadedRelease }) {
           and rules. Refusals come first.
         </Notice>
       )}
+      <ExceptionsCard release={release} />
       {standing.slice(0, DECISIONS_SHOWN).map((decision) => (
         <DecisionCard key={decision.event.listed.key} decision={decision} release={release} />
       ))}

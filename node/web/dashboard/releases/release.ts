@@ -2,15 +2,19 @@
 
 import { isObject } from '../../../../src/json.ts'
 import { kindInWords } from '../../../capture/event-facts.ts'
+import type { Reliance } from '../../../capture/exception-facts.ts'
 import { PHASES, type Phase } from '../../../capture/shorthand.ts'
 import { type RecordedDecision, readDecision, standing } from '../../../features/gate/recorded-decision.ts'
+import { relianceOf } from '../../../history/declarations/exceptions.ts'
 import { type EvidenceItem, evidenceIn, groupsWith } from '../../../history/groups.ts'
 import { type Chain, chainOf, releaseIn } from '../../../history/model/chain.ts'
 import { evaluate } from '../../../history/model/evaluate.ts'
+import { emergencyIn, whyLapsed, withdraws } from '../../../history/model/exceptions.ts'
 import { explainChain, type Reason } from '../../../history/model/explain.ts'
 import { Records } from '../../../history/model/records.ts'
 import { weigh } from '../../../history/model/weigh.ts'
 import { type RecordedEvent, recordedEvent } from '../../../history/recorded-event.ts'
+import { firstOfEach } from '../../../history/series.ts'
 import { DECLARATIONS } from '../../../sources/declarations.ts'
 import type { ListedEvent } from '../ledger/events.ts'
 import { count } from '../parts/format.ts'
@@ -37,8 +41,8 @@ export interface PhaseEvidence {
 
 export interface Deployment {
   readonly event: ReleaseEvent
-  /** Set unless a gate had passed the release before, and none had refused it. */
-  readonly despite: 'refusal' | 'no pass' | undefined
+  /** Set unless a gate had passed the release before, and none had refused it. `lapse`: what the pass relied on had ended. */
+  readonly despite: 'refusal' | 'warning' | 'lapse' | 'no pass' | undefined
 }
 
 export interface Release {
@@ -48,6 +52,10 @@ export interface Release {
   readonly decisions: readonly Decision[]
   /** Those that nothing has replaced, refusals first. */
   readonly standing: readonly Decision[]
+  /** The exceptions that its decisions cite, and its emergency releases. A later pass does not replace their approval. */
+  readonly reliance: Required<Reliance>
+  /** The events that decide their state, in the order of the ledger. */
+  readonly exceptionEvents: readonly RecordedEvent[]
   /** The successful ones. */
   readonly deployments: readonly Deployment[]
   readonly phases: readonly PhaseEvidence[]
@@ -88,7 +96,17 @@ export function releaseOf(subject: string, found: readonly ReleaseEvent[]): Rele
   const asked = { ...(anchor ? releaseIn(anchor) : { commits: [] }), before: Number.POSITIVE_INFINITY }
   const { release, build } = evaluate(records, asked, [{ evidence: 'provenance statement' }], TERMS)
   const chain = chainOf(records, release)
-  const related = new Set([...own, ...chain.events])
+  const reliance = relianceIn(own, decisions)
+  const relied = [...reliance.exceptions, ...reliance.emergencies]
+  // The grant for a whole service has another subject, and so has its withdrawal.
+  const ofReliance = records.exceptions.filter((event) =>
+    relied.some(
+      (each) =>
+        event.index === each.entry ||
+        (event.index > each.entry && event.facts?.withdrawals?.some((scope) => withdraws(scope, each))),
+    ),
+  )
+  const related = new Set([...own, ...chain.events, ...ofReliance])
   const events = all.filter((event) => {
     const isGate = event.type.startsWith('gate.')
     // The services of one repository share their commits, but not their decisions or deployments.
@@ -98,13 +116,15 @@ export function releaseOf(subject: string, found: readonly ReleaseEvent[]): Rele
   })
   const deployments = events
     .filter((event) => isDeployment(event) && event.listed.outcome === 'success')
-    .map((event) => ({ event, despite: despiteOf(event, decisions) }))
+    .map((event) => ({ event, despite: despiteOf(event, decisions, records) }))
   const phases = PHASES.map((phase) => phaseOf(phase, events, current[0], records, chain))
   return {
     subject,
     events,
     decisions,
     standing: current,
+    reliance,
+    exceptionEvents: records.exceptions,
     deployments,
     phases,
     anchor,
@@ -113,17 +133,40 @@ export function releaseOf(subject: string, found: readonly ReleaseEvent[]): Rele
   }
 }
 
+function relianceIn(own: readonly ReleaseEvent[], decisions: readonly Decision[]): Required<Reliance> {
+  const { exceptions = [], emergencies = [] } = relianceOf(decisions.flatMap(({ needs }) => needs))
+  // What the emergency release itself says goes before what a decision says about it.
+  const declared = own.flatMap((event) => emergencyIn(event) ?? [])
+  return { exceptions, emergencies: firstOfEach([...declared, ...emergencies], ({ entry }) => String(entry)) }
+}
+
 const isDeployment = ({ listed }: ReleaseEvent) => listed.kind === 'deployment'
 
+const DESPITE = { refused: 'refusal', warned: 'warning', unsupported: 'no pass' } as const
+
 function despiteOf(
-  { index, artifacts }: ReleaseEvent,
+  { index, artifacts, recordedMs }: ReleaseEvent,
   decisions: readonly Decision[],
+  { exceptions }: Records,
 ): Deployment['despite'] {
   const isAboutIt = ({ event }: Decision) =>
     event.index < index &&
     (!artifacts || !event.artifacts || event.artifacts.some((each) => artifacts.includes(each)))
-  const verdict = standing(decisions.filter(isAboutIt))[0]?.verdict
-  return verdict === 'passed' ? undefined : verdict === 'refused' ? 'refusal' : 'no pass'
+  const current = standing(decisions.filter(isAboutIt))
+  const verdict = current[0]?.verdict ?? 'unsupported'
+  if (verdict !== 'passed') return DESPITE[verdict]
+  // As with a refusal, the pass of somebody else does not hide it.
+  const hasLapsed = current.some((each) => lapseOf(each, exceptions, recordedMs) !== undefined)
+  return hasLapsed ? 'lapse' : undefined
+}
+
+/** Why a pass no longer holds at this time of the ledger, as a clause. */
+export function lapseOf(
+  { verdict, needs }: Decision,
+  events: readonly RecordedEvent[],
+  atMs: number,
+): string | undefined {
+  return verdict === 'passed' ? whyLapsed(relianceOf(needs), events, atMs) : undefined
 }
 
 /** For kinds of evidence whose names would claim a result. */
@@ -156,11 +199,11 @@ function phaseOf(
   const groups = [...Map.groupBy(events.toReversed(), (event) => labelOf(event, kindOf(event)))].map(
     ([label, members]): EvidenceGroup => {
       const isGate = members[0]!.listed.kind === 'passed gate'
-      const refused = decision?.verdict === 'refused' ? 'refused' : undefined
+      const unmet = ['refused', 'warned'].find((verdict) => verdict === decision?.verdict)
       return {
         label,
         count: members.length,
-        problem: isGate ? refused : problemIn(records, chain, members, kindOf(members.at(-1)!)),
+        problem: isGate ? unmet : problemIn(records, chain, members, kindOf(members.at(-1)!)),
       }
     },
   )

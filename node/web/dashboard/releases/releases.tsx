@@ -6,12 +6,19 @@ import { tick } from '../ledger/live.ts'
 import { brief, visible } from '../parts/format.ts'
 import { linkTo, route } from '../parts/route.ts'
 import { DeploymentWarning, Verdict } from './decision.tsx'
+import { ExceptionLine } from './exceptions.tsx'
 import { IndexLag, useRelease } from './index-lag.tsx'
 import { findSubjects, type LoadedRelease, loadRelease, VIEWS } from './load.ts'
 import { PhaseLine } from './phase-line.tsx'
 
 const PAGE_SIZE = 10
-const TABS = { all: 'All', refused: 'With a refusal', deployed: 'With a deployment' } as const
+const TABS = {
+  all: 'All',
+  refused: 'Refusals',
+  warned: 'Warnings',
+  emergency: 'Emergencies',
+  deployed: 'Deployments',
+} as const
 
 export function Releases() {
   const { query } = route.value
@@ -176,7 +183,7 @@ function Cells({ release }: { readonly release: LoadedRelease }) {
       <PhaseLine phases={release.phases} />
       <div class="small">
         <p>
-          <Verdict decision={decision} isPartial={release.isPartial} />{' '}
+          <Verdict release={release} />{' '}
           {decision && (
             <span class="muted">
               recorded by <b>{visible(decision.event.reporter)}</b>
@@ -185,6 +192,7 @@ function Cells({ release }: { readonly release: LoadedRelease }) {
           )}
         </p>
         {reason && <p class="release-reason">{visible(reason)}</p>}
+        <ExceptionLine release={release} />
       </div>
       <div class="small">
         {deployment ? (

@@ -9,6 +9,7 @@ const USUAL = {
   Deployments: 'kind:deployment',
   Failures: 'outcome:failure',
   'Refused gates': 'type:gate.refused',
+  'Gate exceptions': 'type:exception.*',
 }
 /** A finding stays open however old its scan is, so this search has no time range. */
 export const FINDINGS = 'findings:critical'
