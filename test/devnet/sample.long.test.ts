@@ -73,6 +73,15 @@ describe('a devnet with sample data', function () {
     assert.match(JSON.stringify(refusal!.payload), /1 open critical finding/)
   })
 
+  it('has one exception, and one image that has bypassed the gate', async () => {
+    assert.deepEqual(await subjectsOf('exception.granted'), ['search@0.9.0'])
+    const [snapshot] = await entries('--type', 'snapshot.taken')
+    assert.deepEqual(
+      snapshot!.payload.data.results.map(({ name, verdict }) => `${name.split('/').at(-1)} ${verdict}`),
+      ['checkout passed', 'export refused', 'search excepted', 'web passed'],
+    )
+  })
+
   it('ends with commands that work as printed, and a report with evidence and exceptions', async () => {
     const commands = /same directory:\n(.*?)\n\n/s.exec(printed)![1]!.split('\n')
     assert.equal(commands.length, 6)

@@ -41,8 +41,9 @@ stops, and the others continue. Use "qat start" for nodes in other directories
 that have joined the ledger.
 
 --sample records a fictional week of two teams through the webhook connectors
-and commands: reviews, builds, scans, gates, deployments, an incident, an alert
-and a quantum job. It does so once, and only in a ledger that it has created.
+and commands: reviews, builds, scans, gates, an exception, deployments, an image
+that bypasses the gate, an incident, alerts and a quantum job. It does so once,
+and only in a ledger that it has created.
 `
 
 export function addDevnetCommand(program: Command): void {

@@ -23,7 +23,8 @@ export type HookName = keyof typeof HOOKS
 export const SIGNERS = {
   'storefront-ci': { team: 'storefront', types: ['*'] },
   'payments-ci': { team: 'payments', types: ['*'] },
-  'release-gate': { team: 'security', types: ['gate.*'] },
+  'release-gate': { team: 'security', types: ['gate.*', 'snapshot.*'] },
+  'security-lead': { team: 'security', types: ['exception.*'] },
 } as const
 
 export type SignerName = keyof typeof SIGNERS
@@ -100,3 +101,6 @@ export const imageOf = (service: Service): string => `${REGISTRY}/${repositoryOf
 export const subjectOf = ({ service, version }: Release): string => `${service.name}@${version}`
 /** The SHA-256 of the release's image, in hex. */
 export const digestOf = (release: Release): string => hashOf(subjectOf(release))
+
+/** An image that somebody has started by hand. No event names it. */
+export const UNGATED_IMAGE = `${REGISTRY}/payments/export@sha256:${hashOf('export')}`

@@ -1,6 +1,6 @@
 /** The files that the sample company's pipelines give to `qat`. */
 import type { JsonObject } from '../../../src/json.ts'
-import { digestOf, GITHUB, imageOf, JENKINS, type Release, repositoryOf } from './company.ts'
+import { digestOf, GITHUB, imageOf, JENKINS, REGISTRY, type Release, repositoryOf } from './company.ts'
 import recorded from './quantum-job.json' with { type: 'json' }
 
 const json = (value: unknown): string => `${JSON.stringify(value, undefined, 2)}\n`
@@ -17,8 +17,13 @@ const workload = (team: string, subjects: string, people: number): string => `  
 `
 
 export const GATE_RULES = `# The gate rules of the sample data.
+exceptions: { grantedBy: [security-lead], maxDays: 30 }
 workloads:
-${workload('storefront', "'web@*', 'search@*'", 1)}${workload('payments', "'checkout@*'", 2)}`
+${workload('storefront', "'web@*', 'search@*'", 1)}${workload('payments', "'checkout@*'", 2)}  - name: running image
+    subjects: ['${REGISTRY}/*']
+    needs:
+      - { phase: deploy, evidence: passed gate, reporters: [release-gate] }
+`
 
 export function junitReport({ service }: Release): string {
   const cases = Array.from(

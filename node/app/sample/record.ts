@@ -9,8 +9,9 @@ import type { Devnet } from '../../devnet/devnet.ts'
 import { DevnetError } from '../../devnet/names.ts'
 import { replaceFile } from '../../platform/durable-file.ts'
 import { readJsonInput } from '../../platform/files.ts'
+import { acknowledgeAlert } from './acknowledge.ts'
 import { SECRET_FILE, sampleDirOf } from './plan.ts'
-import { acknowledgeAlert, submitWithUnknownKey } from './retired-agent.ts'
+import { submitWithUnknownKey } from './retired-agent.ts'
 import { deliver, runQat, type Target } from './senders.ts'
 import { type Action, storyOf } from './story.ts'
 
@@ -73,7 +74,9 @@ async function recordRest(
 function perform(action: Action, target: Target, signal: AbortSignal): Promise<void> {
   if ('qat' in action) return runQat(action.qat, target)
   if ('deliveries' in action) return deliver(action.deliveries, target, signal)
-  return action.retiredAgent === 'submit' ? submitWithUnknownKey(target) : acknowledgeAlert(target, signal)
+  return 'retiredAgent' in action
+    ? submitWithUnknownKey(target)
+    : acknowledgeAlert(action.acknowledge, action.comment, target, signal)
 }
 
 async function readPosition(path: string): Promise<Position> {

@@ -2,6 +2,7 @@
  * The sample data as a list of steps. Events state when they happened, over the last six days. The ledger records them all now:
  * its own times are never set.
  */
+import type { RuleName } from '../../features/alerts/rules.ts'
 import {
   CHECKOUT,
   type Change,
@@ -9,6 +10,7 @@ import {
   digestOf,
   type Finding,
   GITHUB,
+  imageOf,
   JENKINS,
   mergeCommitOf,
   type Release,
@@ -17,6 +19,7 @@ import {
   type Service,
   type SignerName,
   subjectOf,
+  UNGATED_IMAGE,
   WEB,
 } from './company.ts'
 import {
@@ -46,7 +49,8 @@ export interface QatCall {
 export type Action =
   | { readonly deliveries: readonly Delivery[] }
   | { readonly qat: QatCall }
-  | { readonly retiredAgent: 'submit' | 'acknowledge' }
+  | { readonly retiredAgent: 'submit' }
+  | { readonly acknowledge: RuleName; readonly comment: string }
 
 /** Returns the same action for the same time, so that a step that was interrupted can be retried. */
 export type Step = (nowMs: number) => Action
@@ -135,6 +139,7 @@ const ROUTER: Finding = { id: 'SAMPLE-0101', severity: 'LOW', packageName: 'samp
 const IMAGES: Finding = { id: 'SAMPLE-0214', severity: 'MEDIUM', packageName: 'sample-images' }
 const MONEY: Finding = { id: 'SAMPLE-0327', severity: 'HIGH', packageName: 'sample-money' }
 const XML: Finding = { id: 'SAMPLE-0442', severity: 'CRITICAL', packageName: 'sample-xml' }
+const INDEX: Finding = { id: 'SAMPLE-0518', severity: 'CRITICAL', packageName: 'sample-index' }
 
 function releaseOf(change: Change, version: string, findings: readonly Finding[]): Release {
   const { service, number, author } = change
@@ -142,7 +147,7 @@ function releaseOf(change: Change, version: string, findings: readonly Finding[]
 }
 
 const WEB_RELEASE = releaseOf(CHANGES.sizes, '1.4.2', [ROUTER, IMAGES])
-const SEARCH_RELEASE = releaseOf(CHANGES.typos, '0.9.0', [ROUTER])
+const SEARCH_RELEASE = releaseOf(CHANGES.typos, '0.9.0', [ROUTER, INDEX])
 const REFUSED: Release = {
   ...releaseOf(CHANGES.invoices, '2.7.0', [ROUTER, MONEY, XML]),
   service: { ...CHECKOUT, packages: { ...CHECKOUT.packages, 'sample-xml': '2.4.1' } },
@@ -157,6 +162,8 @@ const HOTFIX: Release = {
   findings: [],
 }
 
+/** The release that passes by an exception. */
+export const EXCEPTED_SUBJECT = subjectOf(SEARCH_RELEASE)
 /** The release that the gate refuses. */
 export const REFUSED_SUBJECT = subjectOf(REFUSED)
 
@@ -221,8 +228,8 @@ export function storyOf(startedMs: number): Chapter[] {
       ],
     },
     {
-      title: `${subjectOf(SEARCH_RELEASE)} is built and scanned, passes the gate and is deployed`,
-      steps: [...build(SEARCH_RELEASE), gate(SEARCH_RELEASE, 0), deployment(SEARCH_RELEASE)],
+      title: `${subjectOf(SEARCH_RELEASE)} passes the gate by an exception for one finding, and is deployed`,
+      steps: [...build(SEARCH_RELEASE), grantException, gate(SEARCH_RELEASE, 0), deployment(SEARCH_RELEASE)],
     },
     {
       title: `The gate refuses ${subjectOf(REFUSED)}: its scan has a critical finding`,
@@ -239,11 +246,26 @@ export function storyOf(startedMs: number): Chapter[] {
     },
     {
       title: 'An alert about a build agent with an unknown key is acknowledged',
-      steps: [() => ({ retiredAgent: 'acknowledge' })],
+      steps: [
+        () => ({
+          acknowledge: 'refused-signatures',
+          comment: 'Sample data: a retired build agent still used its old key. It is switched off now.',
+        }),
+      ],
     },
     {
       title: `${subjectOf(WEB_RELEASE)} passes the gate and is deployed`,
       steps: [...build(WEB_RELEASE), gate(WEB_RELEASE, 0), deployment(WEB_RELEASE)],
+    },
+    {
+      title: 'A snapshot of production finds an image that has bypassed the gate',
+      steps: [
+        takeSnapshot,
+        () => ({
+          acknowledge: 'running-without-pass',
+          comment: 'Sample data: it was started by hand. The payments team will release it through the gate.',
+        }),
+      ],
     },
   ]
 }
@@ -260,6 +282,34 @@ const aboutSample: Step = (nowMs) => {
   const text = 'This ledger starts with sample data. Its teams, people, services and findings are fictional.'
   const names = ['--source', 'https://sample.example', '--type', 'sample.started', '--subject', 'sample data']
   return { qat: { args: ['log', ...names, '--data', JSON.stringify({ text }), ...once('about', nowMs)] } }
+}
+
+const grantException: Step = () => ({
+  qat: {
+    args: [
+      ...['gate', 'exception', 'grant', '--subject', subjectOf(SEARCH_RELEASE), '--finding', INDEX.id],
+      ...['--reason', 'No fix is available yet, and the affected import function is switched off.'],
+      ...['--for', '14d', '--by', 'ines', '--source', 'https://security.sample.example'],
+    ],
+    signer: 'security-lead',
+  },
+})
+
+const takeSnapshot: Step = () => {
+  const released = [WEB_RELEASE, SEARCH_RELEASE, FIXED].map(
+    (release) => `${imageOf(release.service)}@sha256:${digestOf(release)}`,
+  )
+  return {
+    qat: {
+      args: [
+        ...['gate', 'snapshot', 'running.txt', '--environment', 'production'],
+        ...['--source', 'https://production.sample.example', '--ledger-policy', '../policy'],
+      ],
+      signer: 'release-gate',
+      files: { 'running.txt': `${[...released, UNGATED_IMAGE].join('\n')}\n` },
+      exit: 1,
+    },
+  }
 }
 
 function releaseRun({ service, run, commit, by }: Release, ms: number, result?: 'success'): Delivery {
