@@ -11,7 +11,7 @@ import { SAMPLE_LEDGER } from '../node/app/sample/company.ts'
 import { planSample } from '../node/app/sample/plan.ts'
 import quantum from '../node/app/sample/quantum-job.json' with { type: 'json' }
 import { isSampleRecorded, recordSample } from '../node/app/sample/record.ts'
-import { REFUSED_SUBJECT } from '../node/app/sample/story.ts'
+import { EXCEPTED_SUBJECT, REFUSED_SUBJECT } from '../node/app/sample/story.ts'
 import { createClient } from '../node/client/transport.ts'
 import { QAT } from '../node/devnet/child.ts'
 import { type Devnet, startDevnet } from '../node/devnet/devnet.ts'
@@ -91,10 +91,11 @@ async function takeDashboard(page: Page, { nodes }: Devnet): Promise<void> {
   await page.click('text=It is the same')
   await page.waitForSelector('.badge[data-state=verified]')
   const pictures = [
-    ['overview', '', 'text=deployed'],
+    ['overview', '', '.running'],
     ['explorer', 'explorer', 'text=deployed'],
     ['entry', `entry/${refusal!.id}`, `text=${REFUSED_SUBJECT}`],
     ['releases', 'releases', '.phase-line'],
+    ['exception', `releases/${encodeURIComponent(EXCEPTED_SUBJECT)}`, '.states'],
     ['compliance', 'compliance?framework=soc2', '.report-summary'],
     ['job', `job/${quantum.job}`, 'text=bell'],
   ] as const
