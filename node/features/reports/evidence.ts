@@ -28,6 +28,7 @@ import type { Period } from '../../history/read-period.ts'
 import type { RecordedEvent } from '../../history/recorded-event.ts'
 import { firstOfEach } from '../../history/series.ts'
 import { proveGaps, type Shown } from './gap-proof.ts'
+import type { Population } from './populations/population.ts'
 import type { Gaps } from './questions/coverage.ts'
 
 /** A browser opens a page of this size in a few seconds. */
@@ -40,8 +41,17 @@ export interface Evidence {
   readonly files: ProofFiles
   /** The entries that it proves: their ids by their places. */
   readonly entries: ReadonlyMap<number, string>
+  /** The places of the entries in its complete list, whether it shows them or not. */
+  readonly listed: ReadonlySet<number>
   /** How many entries were cited. */
   readonly cited: number
+}
+
+interface Found {
+  readonly cited: readonly RecordedEvent[]
+  /** The groups of which the period has no event, by name. */
+  readonly lacking: ReadonlyMap<string, Group>
+  readonly populations: readonly Population[]
 }
 
 interface Trust {
@@ -54,15 +64,11 @@ interface Trust {
 /**
  * Proves as many of the cited events as fit, the first ones first, and the gaps if it can. Returns no evidence if there is
  * nothing to prove. The caller verifies the result.
- * @param lacking the groups of which the period has no event, by name
  */
 export async function collectEvidence(
   read: ReadFile,
   period: Period,
-  {
-    cited,
-    lacking,
-  }: { readonly cited: readonly RecordedEvent[]; readonly lacking: ReadonlyMap<string, Group> },
+  { cited, lacking, populations }: Found,
   { given, current }: Trust,
 ): Promise<{ readonly evidence?: Evidence; readonly gaps: Gaps }> {
   const source = new TileSource(keepTiles(read))
@@ -103,8 +109,8 @@ export async function collectEvidence(
       shown.push({ event: events[i]!, leaf: pair[0]![1] })
     }
   }
-  const { gaps, complete } = await proveGaps(period, lacking, shown)
-  if (shown.length === 0 && gaps.proved.size === 0) return { gaps }
+  const { gaps, complete, indexes = new Set<number>() } = await proveGaps(period, lacking, shown, populations)
+  if (shown.length === 0 && gaps.proved.size === 0 && !gaps.listed?.size) return { gaps }
   const entries = shown.map(({ event }) => event.index)
   if (complete) for (const [index, leaf] of await withSeal({ index: complete.leaf })) leaves.set(index, leaf)
   const keys = new Set(shown.map(({ leaf }) => decodeEnvelope(leaf).signatures[0]!.keyid))
@@ -122,6 +128,7 @@ export async function collectEvidence(
   const later = since === undefined ? [] : updates.slice(since).filter((update) => update.size < size)
   const evidence = {
     cited: distinct.length,
+    listed: indexes,
     entries: new Map(entries.map((index) => [index, toHex(leafHash(leaves.get(index)!))])),
     files: {
       [SET_FILE]: encodeProofSet(

@@ -1,6 +1,6 @@
 /**
- * Makes the evidence of a report a proof of completeness. Its questions cover the entries that it shows, and the types of
- * the events that the report has not found.
+ * Makes the evidence of a report a proof of completeness. Its questions cover the entries that it shows, the types of
+ * the populations, and the types of the events that the report has not found.
  */
 import { errorCode } from '../../../src/errors.ts'
 import { keyedClaims } from '../../../src/ledger/epoch-rows.ts'
@@ -17,6 +17,7 @@ import { type Group, itemsOf } from '../../history/groups.ts'
 import type { Period } from '../../history/read-period.ts'
 import type { RecordedEvent } from '../../history/recorded-event.ts'
 import { mayBeIn, typePatternsOf } from '../../sources/declared-types.ts'
+import { eventOf, type Population } from './populations/population.ts'
 import type { Gaps } from './questions/coverage.ts'
 
 /** With the entries, a browser still opens the page in a few seconds. */
@@ -26,6 +27,8 @@ export interface GapProof {
   readonly gaps: Gaps
   /** The file `complete.json`, and the index of its epoch leaf. */
   readonly complete?: { readonly bytes: Uint8Array; readonly leaf: number }
+  /** The indexes of the entries in its list. */
+  readonly indexes?: ReadonlySet<number>
 }
 
 export interface Shown {
@@ -43,6 +46,7 @@ export async function proveGaps(
   period: Period,
   lacking: ReadonlyMap<string, Group>,
   shown: readonly Shown[],
+  populations: readonly Population[] = [],
 ): Promise<GapProof> {
   const { index, whyNoIndex } = period
   if (!index) return unproved(whyNoIndex!)
@@ -62,6 +66,10 @@ export async function proveGaps(
   }
   if (!shown.every((each) => add([questionFor(each)])))
     return unproved(`the cited entries have more than ${QUESTIONS_MAX} types`)
+  const types = new Set((await index.pairs()).map(({ type }) => type))
+  const covered = populations
+    .map((population) => [population, populationQuestions(population, types)] as const)
+    .filter(([, own]) => own.length > 0 && add(own))
   const asked = new Map<string, readonly Question[]>()
   for (const [name, group] of lacking) {
     const own = gapQuestions(group, period, await index.pairs())
@@ -80,7 +88,21 @@ export async function proveGaps(
   const proved = new Map(
     [...asked].filter(([, own]) => own.every((each) => !answered.has(JSON.stringify(each)))),
   )
-  return { gaps: { proved, ...(to < period.toMs && { untilMs: to }) }, complete: file.complete }
+  const indexes = new Set(file.list.map((each) => each.index))
+  const isListed = (event: RecordedEvent | undefined) =>
+    !event || event.recordedMs < from || event.recordedMs >= to || indexes.has(event.index)
+  const listed = new Map(covered.filter(([{ items }]) => items.map(eventOf).every(isListed)))
+  return { gaps: { proved, listed, ...(to < period.toMs && { untilMs: to }) }, complete: file.complete, indexes }
+}
+
+/** @param indexed the types in the index of the epochs */
+function populationQuestions({ items, types = [] }: Population, indexed: ReadonlySet<string>): Question[] {
+  const found = [...new Set(items.flatMap((item) => eventOf(item)?.type ?? []))]
+  const isOfMembers = MEMBERSHIP_TYPES.some((type) => found.includes(type))
+  return [
+    ...[...new Set([...types, ...found.filter((type) => indexed.has(type))])].map((type) => ({ type })),
+    ...(isOfMembers ? [{ payloadType: PAYLOAD_TYPES.change }] : []),
+  ]
 }
 
 async function fetchFile(

@@ -9,6 +9,9 @@ import { DECLARATIONS } from '../../sources/declarations.ts'
 import type { ControlMap } from './controls/control-map.ts'
 import { collectEvidence, type Evidence } from './evidence.ts'
 import type { Report, VerifiedState } from './page/report-page.ts'
+import { eventsOf } from './populations/population.ts'
+import { populationFiles } from './populations/population-files.ts'
+import type { Sampling } from './populations/sampling.ts'
 import { type AnsweredControl, answerAll } from './questions/answer-all.ts'
 import { unclassifiedIn } from './questions/unclassified.ts'
 import { historyOf, selectionOf } from './report-selection.ts'
@@ -25,7 +28,7 @@ export interface Made {
 export async function makeReport(
   given: LogToRead,
   map: ControlMap,
-  range: Range,
+  { sampling, ...range }: Range & { readonly sampling?: Sampling | undefined },
   onProgress?: (done: number, total: number) => void,
   node: Omit<Narrowing, 'selection'> = {},
 ): Promise<Made> {
@@ -39,12 +42,13 @@ export async function makeReport(
     : read
   const { step } = period
   const { checkpoint, cosigners } = step.certificate
-  const controls = answerAll(map, period)
+  const controls = answerAll(map, period, sampling)
   const current = step.trusted.policy
   const names = controls.flatMap(({ answers }) => answers.flatMap(({ lacks }) => lacks ?? []))
   const found = {
     cited: citedIn(controls),
     lacking: new Map(names.map((name) => [name, map.groups.get(name)!])),
+    populations: controls.flatMap(({ answers }) => answers.map(({ population }) => population)),
   }
   const { evidence, gaps } = await collectEvidence(source.read, period, found, { given: policy, current })
   const state: VerifiedState = {
@@ -55,13 +59,15 @@ export async function makeReport(
     signedMs: Date.parse(period.asOf.signed!),
     policy: fileHashOf(utf8(current)),
   }
+  const unclassified = unclassifiedIn(period, map)
+  const populations = populationFiles(controls, evidence)
   return {
-    report: { map, controls, period, unclassified: unclassifiedIn(period, map), gaps, state, madeMs: now() },
+    report: { map, controls, period, unclassified, populations, sampling, gaps, state, madeMs: now() },
     ...(evidence && { evidence }),
   }
 }
 
-/** What needs an explanation comes first, then some of each answer, because one proof may not hold all. */
+/** What needs an explanation comes first, then the samples, then some of each answer, because one proof may not hold all. */
 function citedIn(controls: readonly AnsweredControl[]): RecordedEvent[] {
   const answers = controls.flatMap((control) => control.answers)
   const shown = answers.flatMap(({ tables }) =>
@@ -70,5 +76,6 @@ function citedIn(controls: readonly AnsweredControl[]): RecordedEvent[] {
   const rest: RecordedEvent[] = []
   const longest = Math.max(0, ...answers.map(({ cited }) => cited.length))
   for (let i = 0; i < longest; i++) rest.push(...answers.flatMap(({ cited }) => cited[i] ?? []))
-  return [...shown, ...rest]
+  const sampled = answers.flatMap(({ sample = [] }) => sample.flatMap(eventsOf))
+  return [...shown, ...sampled, ...rest]
 }

@@ -7,7 +7,7 @@ import type { ProofPageData } from '../../../src/light/proof-page.ts'
 import { checkReceived } from '../../client/verify-proof.ts'
 import type { Evidence } from './evidence.ts'
 import type { Made } from './make-report.ts'
-import { reportPage } from './page/report-page.ts'
+import { type Report, reportPage } from './page/report-page.ts'
 
 export const REPORT_FILES = { page: 'report.html', evidence: 'evidence.html', pdf: 'report.pdf' } as const
 
@@ -31,18 +31,15 @@ export interface Rendered {
 
 /** Throws OperationError `verification-failed` if the evidence does not prove the cited entries. */
 export async function renderReport({ report, evidence }: Made, how: Rendering): Promise<Rendered> {
-  if (!evidence) {
-    const page = utf8(reportPage(report, how.styles))
-    return { page, paper: page }
-  }
+  const pages = (whole: Report) => ({
+    page: utf8(reportPage(whole, how.styles)),
+    paper: utf8(reportPage({ ...whole, isOnPaper: true }, how.styles)),
+  })
+  if (!evidence) return pages(report)
   const bytes = await evidencePage(evidence, how)
   const file = REPORT_FILES.evidence
   const proven = { file, sha256: toHex(sha256(bytes)), entries: evidence.entries, counted: evidence.cited }
-  return {
-    page: utf8(reportPage({ ...report, evidence: { ...proven, link: file } }, how.styles)),
-    paper: utf8(reportPage({ ...report, evidence: proven }, how.styles)),
-    evidence: bytes,
-  }
+  return { ...pages({ ...report, evidence: proven }), evidence: bytes }
 }
 
 /** Reads the page back, and verifies it with the policy in it and with the trusted one. */

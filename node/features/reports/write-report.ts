@@ -9,6 +9,7 @@ import { reasonOf } from '../../platform/files.ts'
 import { OperationError } from '../../platform/operation-error.ts'
 import type { Made } from './make-report.ts'
 import { printPdf } from './pdf.ts'
+import { allFiles, POPULATIONS } from './populations/population-files.ts'
 import { REPORT_FILES as FILES, renderReport } from './render-report.ts'
 
 /** `scripts/build-web.ts` writes it. This file runs as TypeScript, or compiled from dist/node/features/reports/. */
@@ -18,7 +19,7 @@ const STYLES = new URL(
 )
 
 /**
- * Writes the files into a new directory, which appears when all are complete. Returns their names.
+ * Writes the files into a new directory, which appears when all are complete. Returns the names of all but the populations.
  * @param policy by which the evidence is verified
  * @param browser prints the page
  * @param call asks a node for the history of the policy
@@ -37,10 +38,11 @@ export async function writeReport(
     fill: async (data) => fillProofPage(await withPolicyHistory(data, call)),
   })
   const draft = draftOf(dir)
-  await mkdir(draft, { recursive: true })
+  await mkdir(join(draft, POPULATIONS), { recursive: true })
   try {
     if (evidence) await writeDurably(join(draft, FILES.evidence), evidence)
     await writeDurably(join(draft, FILES.page), page)
+    for (const { path, bytes } of allFiles(made.report.populations)) await writeDurably(join(draft, path), bytes)
     if (browser !== undefined) {
       const path = join(draft, '.paper.html')
       await writeDurably(path, paper)

@@ -6,7 +6,7 @@ import { formatInstant } from '../../../../src/json.ts'
 import type { ReadFile } from '../../../../src/light/tile-source.ts'
 import { asOfText } from '../../../../src/light/view-age.ts'
 import { printPolicy } from '../../../../src/notes/policy.ts'
-import { type GlobalOptions, rpcOption, tokenOption, withMainOptions } from '../../../cli/options.ts'
+import { type GlobalOptions, rpcOption, tokenOption, wholeNumber, withMainOptions } from '../../../cli/options.ts'
 import { printJson, printText, printWarning } from '../../../cli/output.ts'
 import { createProgress } from '../../../cli/progress.ts'
 import { refuseExisting } from '../../../cli/proof-writer.ts'
@@ -20,10 +20,12 @@ import { inFile, readJsonInput, reasonOf } from '../../../platform/files.ts'
 import { findName } from '../../../platform/names.ts'
 import { OperationError } from '../../../platform/operation-error.ts'
 import type { Progress } from '../../../platform/progress.ts'
-import { factSheet, table } from '../../../platform/text.ts'
+import { counted, factSheet, table } from '../../../platform/text.ts'
 import type { ControlMap } from '../controls/control-map.ts'
 import { CONTROL_MAPS, type Framework } from '../controls/control-maps.ts'
 import type { Report } from '../page/report-page.ts'
+import type { Exported } from '../populations/population-files.ts'
+import { SAMPLE_SIZE, SAMPLE_SIZE_MAX, type Sampling, whyBadSeed } from '../populations/sampling.ts'
 import { coveredUntil, resultOf, uncoveredPart, untilText, whyIncomplete } from '../questions/coverage.ts'
 import { minuteOf } from '../questions/times.ts'
 
@@ -38,6 +40,8 @@ interface Options extends GlobalOptions {
   readonly tiles?: string
   readonly backup?: string
   readonly policy?: string
+  readonly seed?: string
+  readonly sample?: number
 }
 
 const DAY = 86_400_000
@@ -51,12 +55,14 @@ Examples:
     --policy policy
   qat report --framework slsa --tiles /media/usb/ledger --out slsa \\
     --policy policy
+  qat report --framework dora --from 2026-Q3 --to 2026-Q3 --out dora-q3 \\
+    --seed 83151 --sample 40 --policy policy
   qat report controls soc2 > our-controls.json
   qat report --controls our-controls.json --out q3 --policy policy
 
 The command writes report.html, evidence.html (a proof of the entries and gaps
-that verifies itself in any browser), and report.pdf if Chromium or Chrome is
-installed.
+that verifies itself in any browser), the population of each question as CSV in
+populations/, and report.pdf if Chromium or Chrome is installed.
 
 Everything is verified first against the trust policy: get it from somebody you
 trust and pass it with --policy, or pin it (qat policy pin). Without --from, the
@@ -76,6 +82,8 @@ export function addReportCommand(program: Command): void {
     .option('--from <time>', 'start of the period, such as 2026-Q1; see "qat help times"', startMs)
     .option('--to <time>', 'end of the period; a day, month or quarter is included in full', endMs)
     .option('--out <dir>', 'new directory for the report')
+    .option('--seed <text>', "draw a sample of each population from the auditor's seed")
+    .option('--sample <items>', `size of each sample (default: ${SAMPLE_SIZE})`, wholeNumber(1, SAMPLE_SIZE_MAX))
     .addOption(rpcOption())
     .addOption(tokenOption())
     .option('--tiles <location>', 'read a tiled log in a directory or at a URL instead')
@@ -97,6 +105,7 @@ async function run(options: Options): Promise<void> {
   const fromMs = options.from ?? toMs - 90 * DAY
   if (fromMs >= toMs)
     throw new OperationError('usage', 'The period ends before it begins: see --from and --to.')
+  const sampling = samplingOf(options)
   await refuseExisting(out)
   const map = await mapOf(options)
   const [{ makeReport }, { writeReport }, { findBrowser }, { opensslSuite }, { useNativeCode }] =
@@ -120,7 +129,7 @@ async function run(options: Options): Promise<void> {
     // Only closed epochs can prove a gap.
     if (log.call) await closeEpochBefore(log.call, toMs + MARGIN_MS)
     const onProgress = (done: number, total: number) => progress.update('Reading', done, total, 'records')
-    const made = await makeReport(source, map, { fromMs, toMs }, onProgress, {
+    const made = await makeReport(source, map, { fromMs, toMs, sampling }, onProgress, {
       call: log.call,
       onSlow: printWarning,
     })
@@ -142,6 +151,16 @@ async function run(options: Options): Promise<void> {
     progress.end()
     await log.close?.()
   }
+}
+
+function samplingOf({ seed, sample }: Options): Sampling | undefined {
+  if (seed === undefined) {
+    if (sample === undefined) return undefined
+    throw new OperationError('usage', '--sample needs --seed, with a text that the auditor chooses.')
+  }
+  const why = whyBadSeed(seed)
+  if (why !== undefined) throw new OperationError('usage', `${why} Give another one with --seed.`)
+  return { seed, size: sample ?? SAMPLE_SIZE }
 }
 
 interface Source {
@@ -211,15 +230,23 @@ function explained(error: unknown, place: string): unknown {
   return new OperationError('not-found', pruned, {}, { cause: error })
 }
 
-function summaryOf({ state, controls, unclassified, period, gaps }: Report) {
+const withPaths = ({ files, ...counts }: Exported) => ({ files: files.map(({ path }) => path), ...counts })
+
+function summaryOf({ state, controls, unclassified, period, gaps, populations, sampling }: Report) {
   const until = gaps.untilMs !== undefined && { provedUntil: formatInstant(gaps.untilMs) }
   const untilMs = coveredUntil(period)
   const covered = untilMs !== undefined && { coveredUntil: formatInstant(untilMs) }
   const answers = controls.flatMap(({ number, answers }) =>
-    answers.map(({ question, found, text, lacks }) => ({
-      ...{ control: number, question, found: resultOf(found, period), text, ...covered },
-      ...(gaps.proved.has(lacks!) && { proved: true, ...until }),
-    })),
+    answers.map((answer) => {
+      const { question, found, text, lacks, population } = answer
+      const { sample, ...all } = populations.get(answer)!
+      return {
+        ...{ control: number, question, found: resultOf(found, period), text, ...covered },
+        ...(gaps.proved.has(lacks!) && { proved: true, ...until }),
+        population: { ...withPaths(all), ...(gaps.listed?.has(population) && { listed: true, ...until }) },
+        ...(sample && { sample: { ...withPaths(sample), seed: sampling!.seed } }),
+      }
+    }),
   )
   const pruned = period.prunedToMs !== undefined && { prunedBefore: formatInstant(period.prunedToMs) }
   const { ledger, size, root } = state
@@ -228,7 +255,7 @@ function summaryOf({ state, controls, unclassified, period, gaps }: Report) {
 }
 
 function textOf(
-  { state, controls, unclassified, period, gaps }: Report,
+  { state, controls, unclassified, period, gaps, sampling }: Report,
   out: string,
   files: readonly string[],
   advice: string,
@@ -246,7 +273,8 @@ function textOf(
     ['Ledger', state.ledger],
     ['As of', asOfText(period.asOf)],
     ['Coverage', uncoveredPart(period)],
-    ['Report', `${out} (${files.join(', ')})`],
+    ['Report', `${out} (${files.join(', ')}, populations/)`],
+    ['Samples', sampling && `up to ${counted(sampling.size, 'item')} each, from the seed ${sampling.seed}`],
   ])
   const shown = unclassified
     .slice(0, TYPES_SHOWN)

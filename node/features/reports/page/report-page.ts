@@ -6,12 +6,13 @@ import { asOfText } from '../../../../src/light/view-age.ts'
 import type { Period } from '../../../history/read-period.ts'
 import type { ControlMap } from '../controls/control-map.ts'
 import { type Answer, FOUND, type Table, tableOf } from '../questions/answer.ts'
-import type { AnsweredControl } from '../questions/answer-all.ts'
-import { type Gaps, resultOf, uncoveredPart, untilText, whyIncomplete } from '../questions/coverage.ts'
+import type { AnsweredControl, AnsweredQuestion } from '../questions/answer-all.ts'
+import { resultOf, uncoveredPart, untilText, whyIncomplete } from '../questions/coverage.ts'
 import { dayOf, minuteOf } from '../questions/times.ts'
 import { HOW_TO_DECLARE, type Unclassified } from '../questions/unclassified.ts'
 import { html, Markup } from './html.ts'
 import { drawn } from './plot.ts'
+import { populationNote, populationSection, type WithPopulations } from './population-notes.ts'
 
 /** The state of the ledger that the report is about, as the light client has verified it. */
 export interface VerifiedState {
@@ -28,8 +29,6 @@ export interface VerifiedState {
 
 interface Proven {
   readonly file: string
-  /** Absent where links to other files lead nowhere, as in a PDF. */
-  readonly link?: string
   readonly sha256: string
   /** By the places of the entries. */
   readonly entries: ReadonlyMap<number, unknown>
@@ -37,13 +36,12 @@ interface Proven {
   readonly counted: number
 }
 
-export interface Report {
+export interface Report extends WithPopulations {
   readonly map: Omit<ControlMap, 'controls' | 'groups'>
   readonly controls: readonly AnsweredControl[]
   readonly period: Period
   /** The types of events in the period that no answer could count. */
   readonly unclassified: readonly Unclassified[]
-  readonly gaps: Gaps
   readonly state: VerifiedState
   /** By the clock of the machine that made the report, in ms since 1970. */
   readonly madeMs: number
@@ -89,6 +87,7 @@ ${incomplete(period)}
 ${summary(report)}
 ${controls.map((control) => section(control, report))}
 ${unclassifiedSection(report)}
+${populationSection(report)}
 ${integrity(report)}
 ${signatures(controls)}
 </main>
@@ -180,16 +179,20 @@ function section({ number, title, signOff, answers }: AnsweredControl, report: R
   return html`<section id="${anchorOf(number)}">
 <h2>${number}</h2>
 <p class="lead">${title}. To be signed by: ${signOff}.</p>
-${answers.map(
-  ({ question, found, text, plots, tables, lacks }) => html`<div class="answer">
+${answers.map((answer) => drawnAnswer(answer, report))}
+</section>`
+}
+
+function drawnAnswer(answer: AnsweredQuestion, report: Report): Markup {
+  const { question, found, text, plots, tables, lacks } = answer
+  return html`<div class="answer">
 <h3>${question}</h3>
 <p>${label(found, report.period, true)} ${text}</p>
 ${gapNote(lacks, report)}
 ${plots.map(drawn)}
 ${tables.map((table) => drawnTable(table, report))}
-</div>`,
-)}
-</section>`
+${populationNote(answer, report)}
+</div>`
 }
 
 function gapNote(lacks: string | undefined, { gaps, evidence }: Report): Markup | undefined {
@@ -213,14 +216,14 @@ function provedGaps({ controls, gaps, evidence }: Report): Markup | undefined {
   return html`<li>${evidence.file} proves the gap for ${proved.length} of the ${all.length} questions that no entry answers. For that, it contains the names of the sources and types in the ledger at that time.</li>`
 }
 
-function drawnTable({ title, head, rows, more }: Table, { evidence }: Report): Markup {
+function drawnTable({ title, head, rows, more }: Table, { evidence, isOnPaper }: Report): Markup {
   const cells = (row: Table['rows'][number]) =>
     row.map((cell) => {
       if (typeof cell === 'string') {
         return isShort(cell) ? html`<td class="tight">${cell}</td>` : html`<td>${brief(cell)}</td>`
       }
       const name = `Entry ${cell.index}`
-      const link = evidence?.entries.has(cell.index) ? evidence.link : undefined
+      const link = evidence?.entries.has(cell.index) && !isOnPaper ? evidence.file : undefined
       return html`<td class="tight">${link === undefined ? name : html`<a href="${link}#entry-${cell.index}">${name}</a>`}</td>`
     })
   return html`${title === '' ? '' : html`<h4>${title}</h4>`}
@@ -252,7 +255,7 @@ ${provedGaps(report)}
 </ul>
 <p>It does not show that an event is true, or that every event was reported. Each answer therefore names who reported the events.</p>
 <h3>Verify it yourself</h3>
-${evidence ? checks(evidence) : html`<p>No entry was cited, so there is nothing to prove.</p>`}
+${evidence ? checks(evidence, report) : html`<p>No entry was cited, so there is nothing to prove.</p>`}
 <table class="facts">
 <tr><th scope="row">Merkle root</th><td><code>${root}</code></td></tr>
 <tr><th scope="row">Trust policy, SHA-256</th><td><code>${policy}</code></td></tr>
@@ -277,8 +280,8 @@ function share({ entries: { size }, counted }: Proven): string {
   return `${proven} of the ${counted.toLocaleString('en')} entries that the answers count, exceptions first,`
 }
 
-function checks({ file, link }: Proven): Markup {
-  return html`<p>Open ${link === undefined ? file : html`<a href="${link}">${file}</a>`} in a browser, which needs no network. It asks for the ledger's trust policy or its fingerprint: get that from somebody you trust, and not with this report. Or run <code>qat verify ${file} --policy FILE</code>. To verify the whole ledger, run <code>qat audit</code>.</p>`
+function checks({ file }: Proven, { isOnPaper }: Report): Markup {
+  return html`<p>Open ${isOnPaper ? file : html`<a href="${file}">${file}</a>`} in a browser, which needs no network. It asks for the ledger's trust policy or its fingerprint: get that from somebody you trust, and not with this report. Or run <code>qat verify ${file} --policy FILE</code>. To verify the whole ledger, run <code>qat audit</code>.</p>`
 }
 
 function signatures(controls: readonly AnsweredControl[]): Markup {

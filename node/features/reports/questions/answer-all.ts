@@ -2,21 +2,31 @@
 
 import type { Period } from '../../../history/read-period.ts'
 import type { Control, ControlMap, Question } from '../controls/control-map.ts'
+import { drawSample, type SampledItem } from '../populations/sample.ts'
+import type { Sampling } from '../populations/sampling.ts'
 import { type Answer, Asked } from './answer.ts'
 import { each } from './each.ts'
 import { list } from './list.ts'
 import { log } from './log.ts'
 import { regular } from './regular.ts'
 
-export interface AnsweredControl extends Omit<Control, 'questions'> {
-  readonly answers: readonly (Answer & { readonly question: string })[]
+export interface AnsweredQuestion extends Answer {
+  readonly question: string
+  readonly sample?: readonly SampledItem[]
 }
 
-export function answerAll(map: ControlMap, period: Period): AnsweredControl[] {
+export interface AnsweredControl extends Omit<Control, 'questions'> {
+  readonly answers: readonly AnsweredQuestion[]
+}
+
+export function answerAll(map: ControlMap, period: Period, sampling?: Sampling): AnsweredControl[] {
   const asked = new Asked(period, map)
   return map.controls.map(({ questions, ...control }) => ({
     ...control,
-    answers: questions.map((question) => ({ question: question.text, ...answer(question, asked) })),
+    answers: questions.map((question) => {
+const given = answer(question, asked)
+return { question: question.text, ...given, ...(sampling && { sample: drawSample(given.population, sampling) }) }
+}),
   }))
 }
 

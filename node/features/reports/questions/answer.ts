@@ -6,6 +6,7 @@ import { isOfChain, Records } from '../../../history/model/records.ts'
 import type { Period } from '../../../history/read-period.ts'
 import type { RecordedEvent } from '../../../history/recorded-event.ts'
 import type { ControlMap } from '../controls/control-map.ts'
+import { EMPTY, type Population } from '../populations/population.ts'
 import { coveredSteps } from './coverage.ts'
 import { countIn } from './times.ts'
 
@@ -23,6 +24,7 @@ export interface Answer {
   readonly tables: readonly Table[]
   /** The events on which the answer rests, the most important ones first. */
   readonly cited: readonly RecordedEvent[]
+  readonly population: Population
   /** Of a gap: the group of events that is missing. */
   readonly lacks?: string
 }
@@ -62,6 +64,10 @@ const ROWS_MAX = 20
 
 export function tableOf(title: string, head: readonly string[], rows: Table['rows']): Table {
   return { title, head, rows: rows.slice(0, ROWS_MAX), more: Math.max(0, rows.length - ROWS_MAX) }
+}
+
+export function gapOf(short: string, text: string): Answer {
+  return { found: 'gap', short, text, plots: [], tables: [], cited: [], population: EMPTY }
 }
 
 export class Asked {
@@ -165,7 +171,7 @@ export class Asked {
   /** The answer if nothing was recorded. It is never a good one: the ledger cannot know what nobody reported. */
   gap(name: string): Answer {
     const text = `The ledger has no ${name} in this period. Either none occurred, or none was reported.`
-    return { found: 'gap', short: `no ${name} recorded`, text, plots: [], tables: [], cited: [], lacks: name }
+    return { ...gapOf(`no ${name} recorded`, text), lacks: name }
   }
 }
 

@@ -3,12 +3,15 @@
 import type { Question } from '../../../../src/light/complete-question.ts'
 import { isStale } from '../../../../src/light/view-age.ts'
 import type { Period } from '../../../history/read-period.ts'
+import type { Population } from '../populations/population.ts'
 import { minuteOf, type Steps, stepsOf } from './times.ts'
 
-/** Which gaps the evidence proves. */
+/** Which gaps and populations the evidence proves. */
 export interface Gaps {
   /** By the name of a group of events: the questions that no entry of the period answers. */
   readonly proved: ReadonlyMap<string, readonly Question[]>
+  /** The questions whose complete list has the entries of a population. */
+  readonly listed?: ReadonlyMap<Population, readonly Question[]>
   /** Where the proof ends, if that is before the end of the period. */
   readonly untilMs?: number
   /** Why the evidence is no proof of completeness. */

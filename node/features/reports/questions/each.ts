@@ -8,7 +8,8 @@ import type { EvidenceItem } from '../../../history/groups.ts'
 import { isIn, mayBeLive } from '../../../history/model/environments.ts'
 import type { Period } from '../../../history/read-period.ts'
 import type { Ask } from '../controls/control-map.ts'
-import { type Answer, type Asked, type Plot, repeatsOf, reportersOf, type Table, tableOf } from './answer.ts'
+import { type Item, type Population, timeCell } from '../populations/population.ts'
+import { type Answer, type Asked, gapOf, type Plot, repeatsOf, reportersOf, type Table, tableOf } from './answer.ts'
 import { type Match, matchesOf } from './matches.ts'
 import { minuteOf, spanOf } from './times.ts'
 
@@ -22,17 +23,16 @@ export function each(question: Ask<'each'>, asked: Asked): Answer {
   const elsewhere =
     question.environment === undefined ? 'in previews or staging' : `outside ${question.environment}`
   const rest = `${asked.counted(during.length - events.length, name)} ${elsewhere}`
-  if (events.length === 0) {
-    const { lacks: _, ...gap } = asked.gap(name)
-    return { ...gap, short: `only ${rest}`, text: `The ledger has only ${rest} in this period.` }
-  }
-  const left = events.length < during.length ? `Not counted: ${rest}. ` : ''
   const all = matchesOf(question, events, asked)
+  const population = populationOf(question, during, all, `it is ${elsewhere}`, asked.period)
+  if (events.length === 0)
+    return { ...gapOf(`only ${rest}`, `The ledger has only ${rest} in this period.`), population }
+  const left = events.length < during.length ? `Not counted: ${rest}. ` : ''
   const matches = all.filter((match) => !isOpen(question, match, asked.period))
   const open = all.length - matches.length
   if (matches.length === 0) {
     const text = `The ledger has ${asked.counted(open, name)}, for which the deadline for the ${needs} has not passed yet.`
-    return { ...asked.gap(name), short: `${asked.counted(open, name)}, not yet due`, text }
+    return { ...asked.gap(name), short: `${asked.counted(open, name)}, not yet due`, text, population }
   }
   const good = matches.filter(({ why }) => why === undefined)
   const bad = matches.filter(({ why }) => why !== undefined)
@@ -61,7 +61,45 @@ export function each(question: Ask<'each'>, asked: Asked): Answer {
     ],
     tables: bad.length > 0 ? [exceptions(bad)] : [],
     cited: [...bad, ...good].flatMap(({ event, other }) => (other ? [event, other] : [event])),
+    population,
   }
+}
+
+const COLUMNS = [
+  ...['outcome', 'environment', 'commit', 'artifacts'],
+  ...['evidence_entry', 'evidence_recorded', 'evidence_type', 'evidence_subject', 'evidence_actor', 'evidence_reporter'],
+]
+
+/** @param whyLeftOut the reason for the events that have no match */
+function populationOf(question: Ask<'each'>, events: readonly EvidenceItem[], matches: readonly Match[], whyLeftOut: string, period: Period): Population {
+  const byEvent = new Map(matches.map((match) => [match.event, match]))
+  const items = events.map((event): Item => {
+    const match = byEvent.get(event)
+    const own = {
+      outcome: event.result,
+      environment: event.facts?.environment?.name,
+      commit: event.commit,
+      artifacts: event.artifacts?.join(' '),
+    }
+    if (!match) return { of: event, result: 'not counted', reason: whyLeftOut, cells: own }
+    const { other, why } = match
+    const evidence = other && {
+      evidence_entry: other.index,
+      evidence_recorded: timeCell(other.recordedMs),
+      evidence_type: other.type,
+      evidence_subject: other.subject,
+      evidence_actor: actorText(other),
+      evidence_reporter: other.reporter,
+    }
+    return {
+      of: event,
+      result: why === undefined ? 'no exception' : isOpen(question, match, period) ? 'not yet due' : 'exception',
+      reason: why,
+      related: other ? [other] : [],
+      cells: { ...own, ...evidence },
+    }
+  })
+  return { columns: COLUMNS, items }
 }
 
 /** Previews come before the review, and do not go live. */

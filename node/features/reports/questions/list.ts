@@ -4,6 +4,7 @@ import { actorText } from '../../../history/actors.ts'
 import type { EvidenceItem } from '../../../history/groups.ts'
 import type { RecordedEvent } from '../../../history/recorded-event.ts'
 import type { Ask } from '../controls/control-map.ts'
+import type { Item } from '../populations/population.ts'
 import { type Answer, type Asked, repeatsOf, reportersOf, tableOf, tally } from './answer.ts'
 import { minuteOf } from './times.ts'
 
@@ -44,6 +45,11 @@ export function list({ events: name, by }: Ask<'list'>, asked: Asked): Answer {
   const names = tally(events.filter(isNamed), nameOf).map(([who]) => who)
   const found = names.length === 0 ? 'gap' : unnamed.length > 0 ? 'exceptions' : 'evidence'
   const rest = found === 'exceptions' ? `; ${unnamed.length.toLocaleString('en')} with nobody named` : ''
+  const items = events.map((event): Item => ({
+    of: event,
+    ...(isNamed(event) ? { result: 'no exception' } : { result: 'exception', reason: 'the actor is not known' }),
+    cells: { outcome: event.result, purpose: event.purpose },
+  }))
   return {
     found,
     short: `${total}${byWhom(by, names)}${rest}`,
@@ -56,6 +62,7 @@ export function list({ events: name, by }: Ask<'list'>, asked: Asked): Answer {
     ],
     tables: [tableOf('', [HEADS[by], 'Count', ...more, 'Last recorded (UTC)', 'Last entry'], rows)],
     cited: [...new Set([...last.values(), ...unnamed, ...failed, ...events])],
+    population: { columns: ['outcome', 'purpose'], items },
   }
 }
 

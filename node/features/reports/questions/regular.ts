@@ -1,4 +1,6 @@
 /** Does it happen often enough? Such as: a scan every week. */
+import type { EvidenceItem } from '../../../history/groups.ts'
+import { type Item, type Population, timeCell } from '../populations/population.ts'
 import type { Ask } from '../controls/control-map.ts'
 import { type Answer, type Asked, reportersOf, tableOf } from './answer.ts'
 import { minuteOf, spanOf } from './times.ts'
@@ -9,11 +11,12 @@ export function regular({ events: name, everyDays }: Ask<'regular'>, asked: Aske
   const { fromMs, toMs, foundedMs, readToMs } = asked.period
   const around = asked.around(name).filter(({ result }) => result === 'success')
   const events = around.filter(({ recordedMs }) => recordedMs >= fromMs && recordedMs < toMs)
+  const tried = asked.around(name).filter(({ recordedMs }) => recordedMs >= fromMs && recordedMs < toMs)
   if (events.length === 0) {
     const attempts = asked.during(name).length
     if (attempts === 0) return asked.gap(name)
     const text = `The ledger has ${asked.counted(attempts, name)} in this period, and none of them is known to have succeeded.`
-    return { ...asked.gap(name), short: 'none succeeded', text }
+    return { ...asked.gap(name), short: 'none succeeded', text, population: populationOf(tried) }
   }
   const before =
     around.findLast(({ recordedMs }) => recordedMs < fromMs)?.recordedMs ?? Math.max(fromMs, foundedMs)
@@ -32,9 +35,15 @@ export function regular({ events: name, everyDays }: Ask<'regular'>, asked: Aske
       ...asked.gap(name),
       short: `too early to tell: only ${covered} of history, ${wanted} needed`,
       text,
+      population: populationOf(tried),
     }
   }
   const rows = long.map(({ from, to, ms }) => [minuteOf(from), minuteOf(to), spanOf(ms)])
+  const intervals = long.map(({ from, to, ms }): Item => ({
+    of: `interval-${timeCell(from)}`,
+    result: 'exception',
+    reason: `no ${name} for ${spanOf(ms)}, from ${minuteOf(from)} to ${minuteOf(to)} UTC`,
+  }))
   return {
     found: long.length > 0 ? 'exceptions' : 'evidence',
     short: long.length > 0 ? `no: ${longest} without one` : `yes: at most ${longest} without one`,
@@ -47,7 +56,17 @@ export function regular({ events: name, everyDays }: Ask<'regular'>, asked: Aske
         ? [tableOf(`Intervals longer than ${wanted}`, ['From (UTC)', 'To (UTC)', 'Duration'], rows)]
         : [],
     cited: events,
+    population: populationOf(tried, intervals),
   }
+}
+
+function populationOf(events: readonly EvidenceItem[], intervals: readonly Item[] = []): Population {
+  const items = events.map((event): Item => ({
+    of: event,
+    ...(event.result === 'success' ? { result: 'no exception' } : { result: 'not counted', reason: 'it is not known to have succeeded' }),
+    cells: { outcome: event.result },
+  }))
+  return { columns: ['outcome'], items: [...items, ...intervals] }
 }
 
 /** From the day before the moment `from`, which may be midnight, to that of `to`. */

@@ -1,9 +1,11 @@
 /** One question of a report, with its exceptions and its evidence. */
 import { Fragment } from 'preact'
 import { kindInWords } from '../../../capture/event-facts.ts'
+import type { Exported } from '../../../features/reports/populations/population-files.ts'
+import { save } from '../ledger/save.ts'
 import type { RecordedEvent } from '../../../history/recorded-event.ts'
-import { DataTable, Drawer, Time } from '../components/index.ts'
-import { brief, visible } from '../parts/format.ts'
+import { DataTable, Drawer, Icon, Time } from '../components/index.ts'
+import { brief, count, visible } from '../parts/format.ts'
 import { linkTo } from '../parts/route.ts'
 import { Result } from './controls.tsx'
 import type { ShownAnswer, ShownControl, ShownReport } from './messages.ts'
@@ -17,8 +19,19 @@ interface Props {
 
 const PAGE_SIZE = 10
 
+function SaveCsv({ name, files, items }: Exported & { readonly name: string }) {
+  const saveAll = () => {
+    for (const { path, bytes } of files) save(path.split('/').at(-1)!, 'text/csv;charset=utf-8', new Blob([bytes as Uint8Array<ArrayBuffer>]))
+  }
+  return (
+    <button type="button" onClick={saveAll}>
+      <Icon name="download" /> {name} as CSV ({count(items, 'item')})
+    </button>
+  )
+}
+
 export function AnswerDrawer({ report, control, answer, onClose }: Props) {
-  const { question, found, text, tables, cited, citedCount } = answer
+  const { question, found, text, tables, cited, citedCount, population, sample } = answer
   const entry = ({ index }: RecordedEvent) => {
     const id = report.proven.get(index)
     return id === undefined ? index : <a href={linkTo(['entry', id])}>{index}</a>
@@ -30,6 +43,10 @@ export function AnswerDrawer({ report, control, answer, onClose }: Props) {
       </p>
       <p>
         <Result found={found} report={report} /> {visible(text)}
+      </p>
+      <p class="answer-files">
+        <SaveCsv name="Population" {...population} />
+        {sample && <SaveCsv name="Sample" {...sample} />}
       </p>
       {tables.map(({ title, head, rows, more }) => (
         <Fragment key={title}>

@@ -1,12 +1,13 @@
 /** Compliance: choose a framework and a period, and get the report of `qat report`, made in this browser. */
 import { useEffect, useState } from 'preact/hooks'
 import { builtInMap, CONTROL_MAPS, type Framework } from '../../../features/reports/controls/control-maps.ts'
+import { SAMPLE_SIZE, SAMPLE_SIZE_MAX } from '../../../features/reports/populations/sampling.ts'
 import { Card, Notice, PageHeader, Problem } from '../components/index.ts'
 import { access, may } from '../ledger/access.ts'
 import { visible } from '../parts/format.ts'
 import { linkTo, route } from '../parts/route.ts'
 import { isBehind, refuted, trusted, verifiedSize } from '../verifier/trust.ts'
-import { type Choice, defaultChoice, rangeOf, readChoice } from './choice.ts'
+import { type Choice, defaultChoice, normalized, rangeOf, readChoice, samplingOf } from './choice.ts'
 import { Controls } from './controls.tsx'
 import { cancelJob, type Job, job, startJob } from './job.ts'
 import { Results } from './results.tsx'
@@ -23,7 +24,7 @@ export function Compliance() {
   const isAllowed = may('read-all') && !refuted.value
   const isReady = isAllowed && verifiedSize.value > 0 && !isBehind.value
   const start = () =>
-    startJob(address, { framework: choice.framework, ...rangeOf(choice), trusted: trusted.value! })
+    startJob(address, { framework: choice.framework, ...rangeOf(choice), sampling: samplingOf(choice), trusted: trusted.value! })
   // Reading the whole period is costly and may be recorded, so only an address that names a report starts one.
   const isAsked = isValid && query.has('framework')
   const current = isValid && job.value?.key === address ? job.value : undefined
@@ -33,7 +34,7 @@ export function Compliance() {
 
   const submit = (event: SubmitEvent) => {
     event.preventDefault()
-    const next = linkTo(['compliance'], draft)
+    const next = linkTo(['compliance'], normalized(draft))
     location.hash = next
     if (next === address && isReady) start()
   }
@@ -67,6 +68,14 @@ export function Compliance() {
           Last day (UTC)
           <input name="to" type="date" required min={draft.from} value={draft.to} onInput={set('to')} />
         </label>
+        <label>
+          Auditor's seed
+          <input name="seed" placeholder="No sample" value={draft.seed ?? ''} onInput={set('seed')} />
+        </label>
+        {draft.seed && (<label>
+          Sample size
+          <input name="sample" type="number" min={1} max={SAMPLE_SIZE_MAX} placeholder={String(SAMPLE_SIZE)} value={draft.sample ?? ''} onInput={set('sample')} />
+        </label>)}
         <button type="submit" class={report ? undefined : 'main'} disabled={!isAllowed}>
           Make report
         </button>

@@ -3,6 +3,8 @@
 import type { Trusted } from '../../../../src/light/client.ts'
 import type { AsOf } from '../../../../src/light/view-age.ts'
 import type { Framework } from '../../../features/reports/controls/control-maps.ts'
+import type { Exported } from '../../../features/reports/populations/population-files.ts'
+import type { Sampling } from '../../../features/reports/populations/sampling.ts'
 import type { Answer } from '../../../features/reports/questions/answer.ts'
 import type { AnsweredControl } from '../../../features/reports/questions/answer-all.ts'
 import type { Unclassified } from '../../../features/reports/questions/unclassified.ts'
@@ -12,13 +14,16 @@ export interface Order {
   readonly fromMs: number
   /** The first moment after the period. */
   readonly toMs: number
+  readonly sampling: Sampling | undefined
   readonly trusted: Trusted
 }
 
-export interface ShownAnswer extends Omit<Answer, 'plots'> {
+export interface ShownAnswer extends Omit<Answer, 'plots' | 'population'> {
   readonly question: string
   /** `cited` holds only the first of these events. */
   readonly citedCount: number
+  readonly population: Exported
+  readonly sample: Exported | undefined
 }
 
 export interface ShownControl extends Omit<AnsweredControl, 'answers'> {

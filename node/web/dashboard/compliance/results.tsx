@@ -1,6 +1,7 @@
 /** A finished report: its totals, its download, its controls, and the drawer of one question. */
 import { asOfSentence } from '../../../../src/light/view-age.ts'
 import { FOUND } from '../../../features/reports/questions/answer.ts'
+import { shellWord } from '../../../platform/text.ts'
 import { Card, DataTable, Icon, Notice, Tile, Time } from '../components/index.ts'
 import { save } from '../ledger/save.ts'
 import { count, visible } from '../parts/format.ts'
@@ -64,9 +65,10 @@ export function Results({ report, choice }: { readonly report: ShownReport; read
           }
         >
           <p class="muted small">
+            The archive holds report.html, and the population{choice.seed && ' and the sample'} of each question as CSV.{' '}
             {cited === 0
-              ? 'The archive holds only report.html, because the report cites no entry.'
-              : `The archive holds report.html, and evidence.html, which proves ${proven.size < cited ? `${proven.size.toLocaleString()} of ` : ''}the ${count(cited, 'cited entry', 'cited entries')} offline. Send the trust policy separately.`}
+              ? 'The report cites no entry.'
+              : `Its evidence.html proves ${proven.size < cited ? `${proven.size.toLocaleString()} of ` : ''}the ${count(cited, 'cited entry', 'cited entries')} offline. Send the trust policy separately.`}
           </p>
         </Card>
       </div>
@@ -102,6 +104,8 @@ export function Results({ report, choice }: { readonly report: ShownReport; read
         <pre>
           qat report --framework {choice.framework} --from {choice.from} --to {choice.to} --policy policy
           --out {name}
+{choice.seed && ` --seed ${shellWord(choice.seed)}`}
+{choice.sample && ` --sample ${choice.sample}`}
         </pre>
       </Card>
       {control && answer && <AnswerDrawer {...{ report, control, answer }} onClose={close} />}

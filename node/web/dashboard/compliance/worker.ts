@@ -10,6 +10,7 @@ import { nodeCall } from '../../../client/node-call.ts'
 import { serverFiles } from '../../../client/server-files.ts'
 import { builtInMap } from '../../../features/reports/controls/control-maps.ts'
 import { makeReport } from '../../../features/reports/make-report.ts'
+import { allFiles } from '../../../features/reports/populations/population-files.ts'
 import { uncoveredPart, untilText, whyIncomplete } from '../../../features/reports/questions/coverage.ts'
 import { REPORT_FILES, renderReport } from '../../../features/reports/render-report.ts'
 import { closeEpochBefore } from '../../../history/close-epoch.ts'
@@ -23,7 +24,7 @@ const READING = 'Reading and verifying the ledger'
 
 const send = (update: Update) => self.postMessage(update)
 
-async function make({ framework, fromMs, toMs, trusted }: Order): Promise<ShownReport> {
+async function make({ framework, fromMs, toMs, sampling, trusted }: Order): Promise<ShownReport> {
   const suite = pageSuite()
   const call = nodeCall({ rpc: location.origin }, fetchRequest)
   await closeEpochBefore(call, toMs + MARGIN_MS)
@@ -49,7 +50,7 @@ async function make({ framework, fromMs, toMs, trusted }: Order): Promise<ShownR
   const onSlow = (notice: string) => {
     step = notice.replace(/\.$/, '')
   }
-  const made = await makeReport(log, builtInMap(framework), { fromMs, toMs }, onProgress, { call, onSlow })
+  const made = await makeReport(log, builtInMap(framework), { fromMs, toMs, sampling }, onProgress, { call, onSlow })
 
   send({ state: 'running', step: 'Verifying the evidence' })
   const [styles, proofPage] = await Promise.all([textOf('assets/report.css'), textOf('verify')])
@@ -57,14 +58,16 @@ async function make({ framework, fromMs, toMs, trusted }: Order): Promise<ShownR
     ...{ policy, suite, styles },
     fill: async (data) => withProofs(proofPage, await withPolicyHistory(data, call)),
   })
-  const files = { [REPORT_FILES.page]: page, ...(evidence && { [REPORT_FILES.evidence]: evidence }) }
-  const { controls, unclassified, period, state, madeMs } = made.report
+  const { controls, unclassified, period, populations, state, madeMs } = made.report
+  const files = { [REPORT_FILES.page]: page, ...(evidence && { [REPORT_FILES.evidence]: evidence }), ...Object.fromEntries(allFiles(populations).map(({ path, bytes }) => [path, bytes])) }
   return {
     controls: controls.map(({ answers, ...control }) => ({
       ...control,
-      answers: answers.map(({ plots: _, cited, ...answer }) => {
+      answers: answers.map((whole) => {
+const { plots: _, cited, ...answer } = whole
+const { sample, ...population } = populations.get(whole)!
         const events = [...new Set(cited)]
-        return { ...answer, cited: events.slice(0, CITED_SHOWN), citedCount: events.length }
+        return { ...answer, population, sample, cited: events.slice(0, CITED_SHOWN), citedCount: events.length }
       }),
     })),
     ...{ unclassified, size: state.size, madeMs },
