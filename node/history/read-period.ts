@@ -58,6 +58,8 @@ export interface Range {
   readonly marginMs?: number
   /** What the events of connectors and collectors are evidence of. */
   readonly declarations?: readonly Declaration[]
+  /** The events of these types get their `data`. */
+  readonly withData?: readonly string[]
 }
 
 /** Returns the same checkpoint each time, so that all parts of a report are about one state of the ledger. */
@@ -89,7 +91,7 @@ export async function readPeriod(
   narrowing?: Narrowing,
 ): Promise<Period> {
   const range = { marginMs: MARGIN_MS, ...given }
-  const { fromMs, toMs, marginMs } = range
+  const { fromMs, toMs, marginMs, declarations, withData } = range
   let hasUnjustifiedGap = false
   const onUnjustified = () => {
     hasUnjustifiedGap = true
@@ -100,7 +102,7 @@ export async function readPeriod(
     if (narrowing?.call) {
       const { call, selection } = narrowing
       index = await EpochIndex.open(call, log, fromMs - marginMs, toMs + marginMs)
-      const options = { suite: source.suite, declarations: range.declarations, selection, onProgress }
+      const options = { suite: source.suite, declarations, withData, selection, onProgress }
       const selected = await readSelected(index, { ...options, toMs: toMs + marginMs })
       const period = await readRest(source, log, range, await beginAfter(index, selected, range), onProgress)
       if (!needsAllEvents(selection, period.events)) return { ...period, index }
@@ -124,7 +126,7 @@ export async function readPeriod(
 export async function withHistory(
   source: LogToRead,
   period: Period,
-  { marginMs = MARGIN_MS, declarations }: Range,
+  { marginMs = MARGIN_MS, declarations, withData }: Range,
   narrowing: Narrowing,
   onProgress: OnProgress = () => {},
 ): Promise<Period> {
@@ -139,6 +141,7 @@ export async function withHistory(
     call: period.index && narrowing.call,
     suite: source.suite,
     declarations,
+    withData,
     onProgress,
   }
   const [fromMs, toMs, endMs] = [period.fromMs - marginMs, period.toMs + marginMs, source.now() + marginMs]
@@ -175,13 +178,15 @@ async function beginAfter(
 async function readRest(
   { suite }: LogToRead,
   log: OpenLog,
-  { fromMs, toMs, marginMs, declarations }: FullRange,
+  { fromMs, toMs, marginMs, declarations, withData }: FullRange,
   { rest, counter, prunedToMs, ...begun }: Begun,
   onProgress: OnProgress,
   onEvents?: (count: number) => void,
 ): Promise<Period> {
   let { readToMs } = begun
-  for await (const { seal, entries } of rest ? readBlocks(log, { ...rest, suite, declarations }) : []) {
+  for await (const { seal, entries } of rest
+    ? readBlocks(log, { ...rest, suite, declarations, withData })
+    : []) {
     if (seal.time >= toMs + marginMs) break
     readToMs = seal.time
     const isInPeriod = seal.time >= fromMs && seal.time < toMs

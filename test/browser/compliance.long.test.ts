@@ -1,7 +1,7 @@
 /** The Compliance page in Chromium, on a real node: it makes the report of `qat report`, or says why it cannot. */
 import assert from 'node:assert/strict'
-import { readFile } from 'node:fs/promises'
-import { strFromU8, unzipSync } from 'fflate'
+import { readdir, readFile } from 'node:fs/promises'
+import { unzipSync } from 'fflate'
 import type { Browser, Page } from 'playwright-core'
 import { dayOf } from '../../node/features/reports/questions/times.ts'
 import { scratch } from '../cli/run-qat.ts'
@@ -10,7 +10,7 @@ import { assertUsable, confirmPolicy, type ReleaseLedger, startReleaseLedger } f
 
 const DAY = 86_400_000
 const [FROM, TO] = [dayOf(Date.now() - DAY), dayOf(Date.now() + DAY)]
-const REPORT = `#/compliance?framework=soc2&from=${FROM}&to=${TO}`
+const REPORT = `#/compliance?framework=soc2&from=${FROM}&to=${TO}&seed=Q3&sample=5`
 const HOSTILE = '<img src=x onerror=alert(1)>@2'
 const DOWNLOAD = 'text=Download report and evidence'
 
@@ -51,7 +51,7 @@ describe('the Compliance page', function () {
   const downloaded = async () => {
     const [download] = await Promise.all([page.waitForEvent('download'), page.click(DOWNLOAD)])
     const files = Object.entries(unzipSync(await readFile(await download.path())))
-    return Object.fromEntries(files.map(([name, bytes]) => [name, strFromU8(bytes)]))
+    return Object.fromEntries(files.map(([name, bytes]) => [name, Buffer.from(bytes).toString()]))
   }
   const assertNoReport = async () => {
     assert.equal(await page.locator(DOWNLOAD).count(), 0)
@@ -62,6 +62,8 @@ describe('the Compliance page', function () {
     await open('#/compliance')
     await page.fill('[name=from]', FROM)
     await page.fill('[name=to]', TO)
+    await page.fill('[name=seed]', 'Q3')
+    await page.fill('[name=sample]', '5')
     await page.click('text=Make report')
     await page.waitForURL(`**/${REPORT}`)
     await assertNoReport()
@@ -69,7 +71,7 @@ describe('the Compliance page', function () {
     await confirmPolicy(page, 'main >> text=Confirm the trust policy')
     const files = await downloaded()
 
-    const period = ['--framework', 'soc2', '--from', FROM, '--to', TO]
+    const period = ['--framework', 'soc2', '--from', FROM, '--to', TO, '--seed', 'Q3', '--sample', '5']
     const made = await ledger.qat('ci', [
       'report',
       ...period,
@@ -81,7 +83,8 @@ describe('the Compliance page', function () {
     ])
     assert.equal(made.code, 0, made.stderr)
     const timeless = (text: string) => text.replace(/(?:Created|As of)<\/th><td>[^<]+/g, '')
-    assert.deepEqual(Object.keys(files), ['report.html', 'evidence.html'])
+    const populations = (await readdir(path('cli', 'populations'))).map((name) => `populations/${name}`)
+    assert.deepEqual(Object.keys(files).sort(), ['evidence.html', ...populations.sort(), 'report.html'])
     for (const [name, text] of Object.entries(files))
       assert.ok(timeless(text) === timeless(await readFile(path('cli', name), 'utf8')), name)
     const words = { evidence: 'Evidence', exceptions: 'Exceptions', gap: 'No evidence' }
@@ -101,6 +104,11 @@ describe('the Compliance page', function () {
     const [, subject, who, why] = await exception.locator('td').allTextContents()
     assert.deepEqual([subject, who, why], [HOSTILE, 'dana', 'no approval is recorded'])
     await assertUsable(page)
+    const [saved] = await Promise.all([
+      page.waitForEvent('download'),
+      page.click('text=Sample as CSV (1 item)'),
+    ])
+    assert.equal(await readFile(await saved.path(), 'utf8'), files['populations/cc8-1-q1.sample.csv'])
     await exception.locator('a').click()
     await page.waitForURL('**/#/entry/*')
     await page.goBack()
@@ -166,6 +174,7 @@ describe('the Compliance page', function () {
     await assertNoReport()
     for (const query of [
       'framework=toString',
+      'framework=soc2&seed=a&sample=0',
       'framework=soc2&to=2026-02-30',
       'from=2026-02-02&to=2026-02-01',
     ]) {

@@ -60,7 +60,7 @@ describe('a report', function () {
   it('writes a page, and a proof of every entry that it counts', async () => {
     const dir = join(scratch, 'whole')
     assert.deepEqual(await writeReport(dir, made, log.policy), ['report.html', 'evidence.html'])
-    assert.deepEqual((await readdir(dir)).sort(), ['evidence.html', 'report.html'])
+    assert.deepEqual((await readdir(dir)).sort(), ['evidence.html', 'populations', 'report.html'])
     const page = await readFile(join(dir, 'report.html'), 'utf8')
     const proven = new Set<number>()
     for (const bundle of (await readProof(join(dir, 'evidence.html'))).bundles(utf8(log.policy))) {
@@ -70,7 +70,7 @@ describe('a report', function () {
     }
     assert.deepEqual(proven, new Set(answers(made).flatMap(({ cited }) => cited.map(({ index }) => index))))
     for (const [, index] of page.matchAll(/evidence\.html#entry-(\d+)/g)) assert.ok(proven.has(Number(index)))
-    assert.match(page, /All \d+ entries that the answers count are proven in evidence\.html/)
+    assert.match(page, /All \d+ entries that the answers cite are proven in evidence\.html/)
   })
 
   it('has the same built-in controls with and without the schema check', () => {

@@ -80,8 +80,30 @@ describe("the dashboard's CSV", () => {
       '1e5',
       '3-4',
       '12345678901234567',
+      ...[
+        '12e4567',
+        'DEC-12',
+        '1-Mar',
+        'Sept2',
+        '10 PM',
+        '$5',
+        '5 €',
+        '(5)',
+        'true',
+        '#N/A',
+        '2026-01-31T12:00:00',
+      ],
     ]
-    const unchanged = ['42', 'app@1.10', 'say "a", b', 'a;b']
+    const unchanged = [
+      '42',
+      'app@1.10',
+      'say "a", b',
+      'a;b',
+      'may',
+      'OPS-12',
+      '12e456f',
+      '2026-01-31T12:00:00.000Z',
+    ]
     const rows = rowsOf([batch(...[...marked, ...unchanged, 'a;=1+1'].map((subject) => order(subject)))])
     assert.deepEqual(
       rows.map(({ subject }) => subject),

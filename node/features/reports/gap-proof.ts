@@ -92,7 +92,11 @@ export async function proveGaps(
   const isListed = (event: RecordedEvent | undefined) =>
     !event || event.recordedMs < from || event.recordedMs >= to || indexes.has(event.index)
   const listed = new Map(covered.filter(([{ items }]) => items.map(eventOf).every(isListed)))
-  return { gaps: { proved, listed, ...(to < period.toMs && { untilMs: to }) }, complete: file.complete, indexes }
+  return {
+    gaps: { proved, listed, ...(to < period.toMs && { untilMs: to }) },
+    complete: file.complete,
+    indexes,
+  }
 }
 
 /** @param indexed the types in the index of the epochs */

@@ -8,13 +8,14 @@ import type { Narrowing } from '../../history/selection.ts'
 import { DECLARATIONS } from '../../sources/declarations.ts'
 import type { ControlMap } from './controls/control-map.ts'
 import { collectEvidence, type Evidence } from './evidence.ts'
+import { populationFiles } from './page/population-files.ts'
 import type { Report, VerifiedState } from './page/report-page.ts'
 import { eventsOf } from './populations/population.ts'
-import { populationFiles } from './populations/population-files.ts'
 import type { Sampling } from './populations/sampling.ts'
 import { type AnsweredControl, answerAll } from './questions/answer-all.ts'
 import { unclassifiedIn } from './questions/unclassified.ts'
-import { historyOf, selectionOf } from './report-selection.ts'
+import { historyOf, selectionOf, typesWithData } from './report-selection.ts'
+import { readSourceTimes } from './source-times.ts'
 
 export interface Made {
   readonly report: Report
@@ -34,7 +35,7 @@ export async function makeReport(
 ): Promise<Made> {
   const source = { ...given, read: atOneCheckpoint(given.read) }
   const { policy, now } = source
-  const declared = { ...range, declarations: DECLARATIONS }
+  const declared = { ...range, declarations: DECLARATIONS, withData: typesWithData(map) }
   const read = await readPeriod(source, declared, onProgress, { ...node, selection: selectionOf(map) })
   const selection = historyOf(map)
   const period = selection
@@ -42,12 +43,12 @@ export async function makeReport(
     : read
   const { step } = period
   const { checkpoint, cosigners } = step.certificate
-  const controls = answerAll(map, period, sampling)
+  const controls = answerAll(map, period, { sources: await readSourceTimes(source, period), sampling })
   const current = step.trusted.policy
   const names = controls.flatMap(({ answers }) => answers.flatMap(({ lacks }) => lacks ?? []))
   const found = {
     cited: citedIn(controls),
-    lacking: new Map(names.map((name) => [name, map.groups.get(name)!])),
+    lacking: new Map(names.map((name) => [name, map.groups.get(name) ?? { types: [name] }])),
     populations: controls.flatMap(({ answers }) => answers.map(({ population }) => population)),
   }
   const { evidence, gaps } = await collectEvidence(source.read, period, found, { given: policy, current })

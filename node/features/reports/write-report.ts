@@ -8,8 +8,8 @@ import { draftOf, writeDurably } from '../../platform/durable-file.ts'
 import { reasonOf } from '../../platform/files.ts'
 import { OperationError } from '../../platform/operation-error.ts'
 import type { Made } from './make-report.ts'
+import { allFiles, POPULATIONS } from './page/population-files.ts'
 import { printPdf } from './pdf.ts'
-import { allFiles, POPULATIONS } from './populations/population-files.ts'
 import { REPORT_FILES as FILES, renderReport } from './render-report.ts'
 
 /** `scripts/build-web.ts` writes it. This file runs as TypeScript, or compiled from dist/node/features/reports/. */
@@ -42,7 +42,8 @@ export async function writeReport(
   try {
     if (evidence) await writeDurably(join(draft, FILES.evidence), evidence)
     await writeDurably(join(draft, FILES.page), page)
-    for (const { path, bytes } of allFiles(made.report.populations)) await writeDurably(join(draft, path), bytes)
+    for (const { path, bytes } of allFiles(made.report.populations))
+      await writeDurably(join(draft, path), bytes)
     if (browser !== undefined) {
       const path = join(draft, '.paper.html')
       await writeDurably(path, paper)

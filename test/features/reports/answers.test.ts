@@ -4,57 +4,13 @@ import { readdir } from 'node:fs/promises'
 import { readControlMap } from '../../../node/features/reports/controls/control-map.ts'
 import { CONTROL_MAPS } from '../../../node/features/reports/controls/control-maps.ts'
 import type { Answer } from '../../../node/features/reports/questions/answer.ts'
-import { answerAll } from '../../../node/features/reports/questions/answer-all.ts'
 import { stepsOf } from '../../../node/features/reports/questions/times.ts'
-import { LogCounter } from '../../../node/history/log-facts.ts'
-import type { Period } from '../../../node/history/read-period.ts'
-import { type RecordedEvent, recordedEvent } from '../../../node/history/recorded-event.ts'
-import { DECLARATIONS } from '../../../node/sources/declarations.ts'
+import { recordedEvent } from '../../../node/history/recorded-event.ts'
 import type { Json, JsonObject } from '../../../src/json.ts'
 import { refused } from '../../ledger/fixture.ts'
+import { ask, DAY, FROM, type Happened, HOUR, periodOf } from './period.ts'
 
-const HOUR = 3_600_000
-const DAY = 24 * HOUR
-const FROM = Date.parse('2026-03-01T00:00:00Z')
 const [HEAD, MERGED] = ['a'.repeat(40), 'b'.repeat(40)]
-
-/** The hours since the beginning of the period, the type of the event, and its other attributes. */
-type Happened = readonly [hours: number, type: string, more?: JsonObject]
-
-/** The events of a period of ten days. */
-function periodOf(...happened: readonly Happened[]): Period {
-  const events = happened.map(([hours, type, more = {}], index): RecordedEvent => {
-    const event = { type, source: 'https://ci.example', subject: 'web', ...more }
-    return recordedEvent(
-      event,
-      { index, seal: index, recordedMs: FROM + hours * HOUR, submitter: 'ci' },
-      DECLARATIONS,
-    )
-  })
-  const [toMs, counter] = [FROM + 10 * DAY, new LogCounter()]
-  counter.addBlocks(1, events.length)
-  for (const { recordedMs } of events) counter.addEntry(recordedMs, 1)
-  return {
-    ledger: 'ledger.example',
-    fromMs: FROM,
-    toMs,
-    foundedMs: FROM,
-    readToMs: toMs,
-    events,
-    log: counter.facts,
-  }
-}
-
-function ask(question: JsonObject, period: Period): Answer {
-  const control = {
-    number: '1',
-    title: 'A control',
-    signOff: 'Ada',
-    questions: [{ text: 'Is it so?', ...question }],
-  }
-  const about = { framework: 'F', title: 'T', edition: '1', reference: 'https://f.example', scope: 'All.' }
-  return answerAll(readControlMap({ ...about, controls: [control] }), period)[0]!.answers[0]!
-}
 
 const APPROVED = {
   ...{ ask: 'each', events: 'deployment', needs: 'approval', link: 'change' },

@@ -6,7 +6,13 @@ import { formatInstant } from '../../../../src/json.ts'
 import type { ReadFile } from '../../../../src/light/tile-source.ts'
 import { asOfText } from '../../../../src/light/view-age.ts'
 import { printPolicy } from '../../../../src/notes/policy.ts'
-import { type GlobalOptions, rpcOption, tokenOption, wholeNumber, withMainOptions } from '../../../cli/options.ts'
+import {
+  type GlobalOptions,
+  rpcOption,
+  tokenOption,
+  wholeNumber,
+  withMainOptions,
+} from '../../../cli/options.ts'
 import { printJson, printText, printWarning } from '../../../cli/output.ts'
 import { createProgress } from '../../../cli/progress.ts'
 import { refuseExisting } from '../../../cli/proof-writer.ts'
@@ -23,8 +29,8 @@ import type { Progress } from '../../../platform/progress.ts'
 import { counted, factSheet, table } from '../../../platform/text.ts'
 import type { ControlMap } from '../controls/control-map.ts'
 import { CONTROL_MAPS, type Framework } from '../controls/control-maps.ts'
+import type { Exported } from '../page/population-files.ts'
 import type { Report } from '../page/report-page.ts'
-import type { Exported } from '../populations/population-files.ts'
 import { SAMPLE_SIZE, SAMPLE_SIZE_MAX, type Sampling, whyBadSeed } from '../populations/sampling.ts'
 import { coveredUntil, resultOf, uncoveredPart, untilText, whyIncomplete } from '../questions/coverage.ts'
 import { minuteOf } from '../questions/times.ts'
@@ -83,7 +89,11 @@ export function addReportCommand(program: Command): void {
     .option('--to <time>', 'end of the period; a day, month or quarter is included in full', endMs)
     .option('--out <dir>', 'new directory for the report')
     .option('--seed <text>', "draw a sample of each population from the auditor's seed")
-    .option('--sample <items>', `size of each sample (default: ${SAMPLE_SIZE})`, wholeNumber(1, SAMPLE_SIZE_MAX))
+    .option(
+      '--sample <items>',
+      `size of each sample (default: ${SAMPLE_SIZE})`,
+      wholeNumber(1, SAMPLE_SIZE_MAX),
+    )
     .addOption(rpcOption())
     .addOption(tokenOption())
     .option('--tiles <location>', 'read a tiled log in a directory or at a URL instead')

@@ -12,6 +12,9 @@ import { checkSchema, fieldName } from '../../../platform/check-schema.ts'
 
 const Text = Type.String({ minLength: 1, maxLength: 2_000 })
 
+const withoutFields = <Kind extends string>(ask: Kind) =>
+  Type.Object({ ask: Type.Literal(ask), text: Text }, { additionalProperties: false })
+
 /** The kinds of questions, by `ask`. Each has a file in questions/. */
 const QUESTIONS = {
   /** What happened, and who did it? */
@@ -55,7 +58,17 @@ const QUESTIONS = {
     { additionalProperties: false },
   ),
   /** Is the ledger itself unbroken? */
-  log: Type.Object({ ask: Type.Literal('log'), text: Text }, { additionalProperties: false }),
+  log: withoutFields('log'),
+  /** Which gate exceptions were in force? */
+  exceptions: withoutFields('exceptions'),
+  /** Was each emergency release approved in time? */
+  emergencies: withoutFields('emergencies'),
+  /** Did anything run without a pass? */
+  running: withoutFields('running'),
+  /** Does a branch have commits that the ledger never heard of? */
+  unreported: withoutFields('unreported'),
+  /** Did every required source keep reporting? */
+  silences: withoutFields('silences'),
 } as const
 
 export type Question = Static<(typeof QUESTIONS)[keyof typeof QUESTIONS]>

@@ -2,13 +2,13 @@
 import type { Question } from '../../../../src/light/complete-question.ts'
 import { counted } from '../../../platform/text.ts'
 import { eventOf } from '../populations/population.ts'
-import { allFiles, type Exported, type PopulationFiles } from '../populations/population-files.ts'
 import { sampleCommand } from '../populations/sample.ts'
 import type { Sampling } from '../populations/sampling.ts'
 import type { AnsweredQuestion } from '../questions/answer-all.ts'
 import type { Gaps } from '../questions/coverage.ts'
 import { minuteOf } from '../questions/times.ts'
 import { html, Markup } from './html.ts'
+import { allFiles, type Exported, type PopulationFiles } from './population-files.ts'
 
 export interface WithPopulations {
   readonly populations: ReadonlyMap<AnsweredQuestion, PopulationFiles>
@@ -23,7 +23,10 @@ export function populationNote(answer: AnsweredQuestion, report: WithPopulations
   if (!all) return undefined
   const { population, found } = answer
   const named = ({ files, items }: Exported) => {
-    const links = files.map(({ path }, i) => [i > 0 ? ', ' : '', report.isOnPaper ? path : html`<a href="${path}">${path}</a>`])
+    const links = files.map(({ path }, i) => [
+      i > 0 ? ', ' : '',
+      report.isOnPaper ? path : html`<a href="${path}">${path}</a>`,
+    ])
     return html`${counted(items, 'item')} in ${links}`
   }
   const others = population.items.length - all.items
@@ -42,8 +45,12 @@ function listed(questions: readonly Question[] | undefined, { untilMs }: Gaps): 
   if (!questions) return html`The evidence does not prove that the population is complete.`
   const until = untilMs === undefined ? '' : ` until ${minuteOf(untilMs)} UTC`
   const types = questions.flatMap(({ type }) => type ?? [])
-  const changes = types.length < questions.length ? `all membership changes${types.length > 0 ? ' and ' : ''}` : ''
-  const entries = types.length > 0 ? html`all entries of the ${types.length > 1 ? 'types' : 'type'} <code>${types.join(', ')}</code>` : ''
+  const changes =
+    types.length < questions.length ? `all membership changes${types.length > 0 ? ' and ' : ''}` : ''
+  const entries =
+    types.length > 0
+      ? html`all entries of the ${types.length > 1 ? 'types' : 'type'} <code>${types.join(', ')}</code>`
+      : ''
   return html`The evidence proves the list of ${changes}${entries} in the period${until}.`
 }
 
@@ -55,7 +62,9 @@ function shown(all: PopulationFiles): string {
 }
 
 export function populationSection({ populations, sampling, gaps }: WithPopulations): Markup {
-  const rows = allFiles(populations).map(({ path, sha256 }) => html`<tr><td>${path}</td><td><code>${sha256}</code></td></tr>`)
+  const rows = allFiles(populations).map(
+    ({ path, sha256 }) => html`<tr><td>${path}</td><td><code>${sha256}</code></td></tr>`,
+  )
   const largest = [...populations.values()].reduce((one, other) => (other.items > one.items ? other : one))
   return html`<section id="populations">
 <h2>Populations and samples</h2>
@@ -67,7 +76,10 @@ ${sampling ? method(largest, sampling) : html`<p>No sample was drawn, because no
 }
 
 function method({ files }: Exported, sampling: Sampling): Markup {
-  const lines = sampleCommand(files.map(({ path }) => path), sampling)
+  const lines = sampleCommand(
+    files.map(({ path }) => path),
+    sampling,
+  )
   return html`<p>The seed is <code>${sampling.seed}</code>. Each sample has up to ${counted(sampling.size, 'item')}: those with the lowest SHA-256 of the seed, a colon and the item's name. This command draws one of them again:</p>
 <pre>${lines.map((line) => [line, new Markup('\n')])}</pre>`
 }

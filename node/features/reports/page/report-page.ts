@@ -32,7 +32,7 @@ interface Proven {
   readonly sha256: string
   /** By the places of the entries. */
   readonly entries: ReadonlyMap<number, unknown>
-  /** How many entries the answers count. One page may not hold all. */
+  /** How many entries the answers cite. One page may not hold all. */
   readonly counted: number
 }
 
@@ -274,10 +274,8 @@ function complete(period: Period): string {
 function share({ entries: { size }, counted }: Proven): string {
   const proven = size.toLocaleString('en')
   if (size === counted)
-    return size === 1
-      ? 'The one entry that the answers count'
-      : `All ${proven} entries that the answers count`
-  return `${proven} of the ${counted.toLocaleString('en')} entries that the answers count, exceptions first,`
+    return size === 1 ? 'The one entry that the answers cite' : `All ${proven} entries that the answers cite`
+  return `${proven} of the ${counted.toLocaleString('en')} entries that the answers cite, exceptions first,`
 }
 
 function checks({ file }: Proven, { isOnPaper }: Report): Markup {

@@ -13,6 +13,7 @@ const SEED_LENGTH_MAX = 200
 
 /** The auditor must be able to type the seed again from the printed report. */
 export function whyBadSeed(seed: string): string | undefined {
-  if (seed.length <= SEED_LENGTH_MAX && /^\S+(?: \S+)*$/.test(seed) && visible(seed) === seed) return undefined
+  if (seed.length <= SEED_LENGTH_MAX && /^\S+(?: \S+)*$/.test(seed) && visible(seed) === seed)
+    return undefined
   return `A seed has 1 to ${SEED_LENGTH_MAX} visible characters, with single spaces only between words.`
 }

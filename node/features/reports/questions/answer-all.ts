@@ -6,9 +6,14 @@ import { drawSample, type SampledItem } from '../populations/sample.ts'
 import type { Sampling } from '../populations/sampling.ts'
 import { type Answer, Asked } from './answer.ts'
 import { each } from './each.ts'
+import { emergencies } from './emergencies.ts'
+import { gateExceptions } from './gate-exceptions.ts'
 import { list } from './list.ts'
 import { log } from './log.ts'
 import { regular } from './regular.ts'
+import { running } from './running.ts'
+import { type SourceTimes, silences } from './silences.ts'
+import { unreported } from './unreported.ts'
 
 export interface AnsweredQuestion extends Answer {
   readonly question: string
@@ -19,18 +24,32 @@ export interface AnsweredControl extends Omit<Control, 'questions'> {
   readonly answers: readonly AnsweredQuestion[]
 }
 
-export function answerAll(map: ControlMap, period: Period, sampling?: Sampling): AnsweredControl[] {
+export interface Given {
+  /** The sources that had to report in the period. */
+  readonly sources?: readonly SourceTimes[]
+  readonly sampling?: Sampling | undefined
+}
+
+export function answerAll(
+  map: ControlMap,
+  period: Period,
+  { sources = [], sampling }: Given = {},
+): AnsweredControl[] {
   const asked = new Asked(period, map)
   return map.controls.map(({ questions, ...control }) => ({
     ...control,
     answers: questions.map((question) => {
-const given = answer(question, asked)
-return { question: question.text, ...given, ...(sampling && { sample: drawSample(given.population, sampling) }) }
-}),
+      const given = answer(question, asked, sources)
+      return {
+        question: question.text,
+        ...given,
+        ...(sampling && { sample: drawSample(given.population, sampling) }),
+      }
+    }),
   }))
 }
 
-function answer(question: Question, asked: Asked): Answer {
+function answer(question: Question, asked: Asked, sources: readonly SourceTimes[]): Answer {
   switch (question.ask) {
     case 'list':
       return list(question, asked)
@@ -40,5 +59,15 @@ function answer(question: Question, asked: Asked): Answer {
       return regular(question, asked)
     case 'log':
       return log(asked)
+    case 'exceptions':
+      return gateExceptions(asked)
+    case 'emergencies':
+      return emergencies(asked)
+    case 'running':
+      return running(asked)
+    case 'unreported':
+      return unreported(asked)
+    case 'silences':
+      return silences(asked, sources)
   }
 }

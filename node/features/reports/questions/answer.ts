@@ -7,8 +7,8 @@ import type { Period } from '../../../history/read-period.ts'
 import type { RecordedEvent } from '../../../history/recorded-event.ts'
 import type { ControlMap } from '../controls/control-map.ts'
 import { EMPTY, type Population } from '../populations/population.ts'
-import { coveredSteps } from './coverage.ts'
-import { countIn } from './times.ts'
+import { coveredSteps, newestMs } from './coverage.ts'
+import { countIn, minuteOf } from './times.ts'
 
 export interface Answer {
   /**
@@ -25,7 +25,7 @@ export interface Answer {
   /** The events on which the answer rests, the most important ones first. */
   readonly cited: readonly RecordedEvent[]
   readonly population: Population
-  /** Of a gap: the group of events that is missing. */
+  /** Of a gap: the group or the type of the events that are missing. */
   readonly lacks?: string
 }
 
@@ -70,6 +70,11 @@ export function gapOf(short: string, text: string): Answer {
   return { found: 'gap', short, text, plots: [], tables: [], cited: [], population: EMPTY }
 }
 
+export const NOTHING_RECORDED = gapOf(
+  'no events recorded',
+  'Nothing was recorded in this period, so the ledger gives no evidence for it.',
+)
+
 export class Asked {
   readonly period: Period
   readonly #map: ControlMap
@@ -79,6 +84,28 @@ export class Asked {
   constructor(period: Period, map: ControlMap) {
     this.period = period
     this.#map = map
+  }
+
+  /** All events that were read, in the order of the ledger. */
+  get history(): readonly RecordedEvent[] {
+    return (this.period.history ?? this.period).events
+  }
+
+  /** The end of the period, or of the ledger if that comes first. */
+  get endMs(): number {
+    return Math.min(this.period.toMs, newestMs(this.period) + 1)
+  }
+
+  isDuring({ recordedMs }: RecordedEvent): boolean {
+    return recordedMs >= this.period.fromMs && recordedMs < this.period.toMs
+  }
+
+  /** For what stays in force however old it is. Empty, or a sentence with a space before it. */
+  prunedNote(what: string): string {
+    const ms = this.period.prunedToMs ?? this.period.history?.prunedToMs
+    return ms === undefined
+      ? ''
+      : ` A ${what} from before ${minuteOf(ms)} UTC would be missing, because entries of that time were pruned.`
   }
 
   /** What has happened in the period, successfully or not. Of several events about one occurrence, the first has the last outcome. */
@@ -106,7 +133,7 @@ export class Asked {
 
   /** The events of a group in all that was read of the ledger. */
   ever(name: string): readonly EvidenceItem[] {
-    return evidenceIn(this.period.history?.events ?? this.period.events, this.group(name))
+    return evidenceIn(this.history, this.group(name))
   }
 
   /** The release model, with the evidence of these groups. Other events would only slow it down: one commit may have thousands. */
@@ -173,6 +200,18 @@ export class Asked {
     const text = `The ledger has no ${name} in this period. Either none occurred, or none was reported.`
     return { ...gapOf(`no ${name} recorded`, text), lacks: name }
   }
+}
+
+const NAMES_MAX = 2
+
+/** Such as "dana, eli and 3 more". */
+export function someOf(names: readonly string[], charsMax = 48): string {
+  const distinct = [...new Set(names)]
+  const shown = distinct
+    .slice(0, NAMES_MAX)
+    .map((name) => (name.length > charsMax ? `${name.slice(0, charsMax - 1).toWellFormed()}…` : name))
+  const more = distinct.length - shown.length
+  return more > 0 ? `${shown.join(', ')} and ${more.toLocaleString('en')} more` : shown.join(' and ')
 }
 
 /** Who vouches for the events: how many each has reported. */

@@ -18,10 +18,13 @@ export interface Gaps {
   readonly why?: string
 }
 
+/** The time of the newest block. */
+export const newestMs = ({ asOf }: Period): number => Date.parse(asOf.lastBlock ?? asOf.time)
+
 /** The time of the newest block, if the period ends after it. The report says nothing about the rest. */
-export function coveredUntil({ asOf, toMs }: Period): number | undefined {
-  const ms = Date.parse(asOf.lastBlock ?? asOf.time)
-  return ms < toMs ? ms : undefined
+export function coveredUntil(period: Period): number | undefined {
+  const ms = newestMs(period)
+  return ms < period.toMs ? ms : undefined
 }
 
 /** Why exceptions may be missing, if so. Then no result is clean. */

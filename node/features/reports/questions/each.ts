@@ -5,12 +5,22 @@
 
 import { actorText } from '../../../history/actors.ts'
 import type { EvidenceItem } from '../../../history/groups.ts'
-import { isIn, mayBeLive } from '../../../history/model/environments.ts'
+import { environmentOf, isIn, mayBeLive } from '../../../history/model/environments.ts'
 import type { Period } from '../../../history/read-period.ts'
 import type { Ask } from '../controls/control-map.ts'
 import { type Item, type Population, timeCell } from '../populations/population.ts'
-import { type Answer, type Asked, gapOf, type Plot, repeatsOf, reportersOf, type Table, tableOf } from './answer.ts'
+import {
+  type Answer,
+  type Asked,
+  gapOf,
+  type Plot,
+  repeatsOf,
+  reportersOf,
+  type Table,
+  tableOf,
+} from './answer.ts'
 import { type Match, matchesOf } from './matches.ts'
+import { withReliance } from './reliance.ts'
 import { minuteOf, spanOf } from './times.ts'
 
 const HOUR = 3_600_000
@@ -23,7 +33,7 @@ export function each(question: Ask<'each'>, asked: Asked): Answer {
   const elsewhere =
     question.environment === undefined ? 'in previews or staging' : `outside ${question.environment}`
   const rest = `${asked.counted(during.length - events.length, name)} ${elsewhere}`
-  const all = matchesOf(question, events, asked)
+  const all = withReliance(matchesOf(question, events, asked), needs, asked)
   const population = populationOf(question, during, all, `it is ${elsewhere}`, asked.period)
   if (events.length === 0)
     return { ...gapOf(`only ${rest}`, `The ledger has only ${rest} in this period.`), population }
@@ -40,6 +50,11 @@ export function each(question: Ask<'each'>, asked: Asked): Answer {
   const answered = matches.filter((match) => isAnswered(question, match))
   const total = asked.counted(matches.length, name)
   const later = open > 0 ? `Not counted: ${open.toLocaleString('en')} not yet due. ` : ''
+  const relied = matches.filter(({ reliance }) => reliance !== undefined).length
+  const excepted =
+    relied > 0
+      ? `${asked.counted(relied, name)} passed a gate by a gate exception or as an emergency release. `
+      : ''
   const [count, one, many] = bad.length > 0 ? [bad.length, 'lacks', 'lack'] : [good.length, 'has', 'have']
   const share = `${count.toLocaleString('en')} of ${total} ${count === 1 ? one : many} ${/^[aeiou]/i.test(needs) ? 'an' : 'a'} ${needs}`
   return {
@@ -51,7 +66,7 @@ export function each(question: Ask<'each'>, asked: Asked): Answer {
     ]
       .filter(Boolean)
       .join('; '),
-    text: `${share}${conditions(question)}. ${left}${later}${repeatsOf(name, asked)}${delays(question, answered)}${reportersOf([...events, ...others])}`,
+    text: `${share}${conditions(question)}. ${excepted}${left}${later}${repeatsOf(name, asked)}${delays(question, answered)}${reportersOf([...events, ...others])}`,
     plots: [
       asked.plot(name, [
         { name: `with ${needs}`, events: good.map(({ event }) => event) },
@@ -66,23 +81,36 @@ export function each(question: Ask<'each'>, asked: Asked): Answer {
 }
 
 const COLUMNS = [
-  ...['outcome', 'environment', 'commit', 'artifacts'],
-  ...['evidence_entry', 'evidence_recorded', 'evidence_type', 'evidence_subject', 'evidence_actor', 'evidence_reporter'],
+  ...['outcome', 'environment', 'commit', 'artifacts', 'gate_exception'],
+  ...[
+    'evidence_entry',
+    'evidence_recorded',
+    'evidence_type',
+    'evidence_subject',
+    'evidence_actor',
+    'evidence_reporter',
+  ],
 ]
 
 /** @param whyLeftOut the reason for the events that have no match */
-function populationOf(question: Ask<'each'>, events: readonly EvidenceItem[], matches: readonly Match[], whyLeftOut: string, period: Period): Population {
+function populationOf(
+  question: Ask<'each'>,
+  events: readonly EvidenceItem[],
+  matches: readonly Match[],
+  whyLeftOut: string,
+  period: Period,
+): Population {
   const byEvent = new Map(matches.map((match) => [match.event, match]))
   const items = events.map((event): Item => {
     const match = byEvent.get(event)
     const own = {
       outcome: event.result,
-      environment: event.facts?.environment?.name,
+      environment: environmentOf(event)?.name,
       commit: event.commit,
       artifacts: event.artifacts?.join(' '),
     }
     if (!match) return { of: event, result: 'not counted', reason: whyLeftOut, cells: own }
-    const { other, why } = match
+    const { other, why, reliance } = match
     const evidence = other && {
       evidence_entry: other.index,
       evidence_recorded: timeCell(other.recordedMs),
@@ -93,10 +121,11 @@ function populationOf(question: Ask<'each'>, events: readonly EvidenceItem[], ma
     }
     return {
       of: event,
-      result: why === undefined ? 'no exception' : isOpen(question, match, period) ? 'not yet due' : 'exception',
+      result:
+        why === undefined ? 'no exception' : isOpen(question, match, period) ? 'not yet due' : 'exception',
       reason: why,
       related: other ? [other] : [],
-      cells: { ...own, ...evidence },
+      cells: { ...own, ...evidence, gate_exception: reliance },
     }
   })
   return { columns: COLUMNS, items }
@@ -140,11 +169,11 @@ function delays({ events: name, needs }: Ask<'each'>, answered: readonly Match[]
 
 function exceptions(bad: readonly Match[]): Table {
   const hasActors = bad.some(({ event }) => event.namedActor !== undefined)
-  const rows = bad.map(({ event, why }) => [
+  const rows = bad.map(({ event, why, reliance }) => [
     minuteOf(event.recordedMs),
     event.subject,
     ...(hasActors ? [actorText(event)] : []),
-    why!,
+    reliance === undefined ? why! : `${why}. ${reliance}`,
     event,
   ])
   const who = hasActors ? ['Actor'] : []

@@ -5,7 +5,7 @@ import type { EvidenceItem } from '../../../history/groups.ts'
 import type { RecordedEvent } from '../../../history/recorded-event.ts'
 import type { Ask } from '../controls/control-map.ts'
 import type { Item } from '../populations/population.ts'
-import { type Answer, type Asked, repeatsOf, reportersOf, tableOf, tally } from './answer.ts'
+import { type Answer, type Asked, repeatsOf, reportersOf, someOf, tableOf, tally } from './answer.ts'
 import { minuteOf } from './times.ts'
 
 const HEADS = {
@@ -16,7 +16,6 @@ const HEADS = {
   type: 'Event type',
 } as const
 
-const NAMES_MAX = 2
 const PURPOSES_MAX = 3
 const NAME_CHARS_MAX = 24
 
@@ -45,11 +44,15 @@ export function list({ events: name, by }: Ask<'list'>, asked: Asked): Answer {
   const names = tally(events.filter(isNamed), nameOf).map(([who]) => who)
   const found = names.length === 0 ? 'gap' : unnamed.length > 0 ? 'exceptions' : 'evidence'
   const rest = found === 'exceptions' ? `; ${unnamed.length.toLocaleString('en')} with nobody named` : ''
-  const items = events.map((event): Item => ({
-    of: event,
-    ...(isNamed(event) ? { result: 'no exception' } : { result: 'exception', reason: 'the actor is not known' }),
-    cells: { outcome: event.result, purpose: event.purpose },
-  }))
+  const items = events.map(
+    (event): Item => ({
+      of: event,
+      ...(isNamed(event)
+        ? { result: 'no exception' }
+        : { result: 'exception', reason: 'the actor is not known' }),
+      cells: { outcome: event.result, purpose: event.purpose },
+    }),
+  )
   return {
     found,
     short: `${total}${byWhom(by, names)}${rest}`,
@@ -86,12 +89,5 @@ function withoutActor(unnamed: readonly RecordedEvent[]): string {
 function byWhom(by: Ask<'list'>['by'], names: readonly string[]): string {
   if (by !== 'actor' && by !== 'reporter') return ''
   if (names.length === 0) return ', with nobody named'
-  const shown = names
-    .slice(0, NAMES_MAX)
-    .map((name) =>
-      name.length > NAME_CHARS_MAX ? `${name.slice(0, NAME_CHARS_MAX - 1).toWellFormed()}…` : name,
-    )
-  const more = names.length - shown.length
-  const list = more > 0 ? `${shown.join(', ')} and ${more.toLocaleString('en')} more` : shown.join(' and ')
-  return `, ${by === 'actor' ? 'by' : 'reported by'} ${list}`
+  return `, ${by === 'actor' ? 'by' : 'reported by'} ${someOf(names, NAME_CHARS_MAX)}`
 }

@@ -2,17 +2,14 @@
 import { EVIDENCE_EVENT_TYPE } from '../../../../src/ledger/evidence-event.ts'
 import { counted } from '../../../platform/text.ts'
 import type { Item } from '../populations/population.ts'
-import { type Answer, type Asked, gapOf, tableOf } from './answer.ts'
+import { type Answer, type Asked, NOTHING_RECORDED, tableOf } from './answer.ts'
 import { coveredSteps } from './coverage.ts'
 import { dayOf, minuteOf, spanOf } from './times.ts'
 
 export function log(asked: Asked): Answer {
   const { fromMs, toMs, foundedMs, readToMs, events, log } = asked.period
   const { blocks, entries, sealed, firstBlock, lastBlock } = log
-  if (entries === 0) {
-    const text = 'Nothing was recorded in this period, so the ledger gives no evidence for it.'
-    return gapOf('no events recorded', text)
-  }
+  if (entries === 0) return NOTHING_RECORDED
   const steps = coveredSteps(asked.period)
   const values = steps.labels.map(() => 0)
   for (const { ms, events } of sealed) values[steps.of(ms)!]! += events
@@ -27,11 +24,13 @@ export function log(asked: Asked): Answer {
   const verified = `${log.events.toLocaleString('en')} ${log.events === 1 ? 'event' : 'events'} verified`
   const liars = new Set(convicted.map(({ subject }) => subject)).size
   const equivocation = liars > 0 ? `, but ${counted(liars, 'node')} equivocated` : ''
-  const days = [...Map.groupBy(sealed, ({ ms }) => dayOf(ms))].map(([day, minutes]): Item => ({
-    of: `day-${day}`,
-    result: 'no exception',
-    cells: { events: minutes.reduce((sum, { events }) => sum + events, 0) },
-  }))
+  const days = [...Map.groupBy(sealed, ({ ms }) => dayOf(ms))].map(
+    ([day, minutes]): Item => ({
+      of: `day-${day}`,
+      result: 'no exception',
+      cells: { events: minutes.reduce((sum, { events }) => sum + events, 0) },
+    }),
+  )
   const proofs = convicted.map((of): Item => ({ of, result: 'exception', reason: 'the node equivocated' }))
   return {
     found: convicted.length > 0 ? 'exceptions' : 'evidence',

@@ -22,6 +22,8 @@ export interface Match {
   readonly other?: RecordedEvent
   /** Why it is an exception. */
   readonly why?: string
+  /** By which gate exception or emergency release it has passed a gate. */
+  readonly reliance?: string
 }
 
 type Each = Ask<'each'>

@@ -1,7 +1,7 @@
 /** Does it happen often enough? Such as: a scan every week. */
 import type { EvidenceItem } from '../../../history/groups.ts'
-import { type Item, type Population, timeCell } from '../populations/population.ts'
 import type { Ask } from '../controls/control-map.ts'
+import { type Item, type Population, timeCell } from '../populations/population.ts'
 import { type Answer, type Asked, reportersOf, tableOf } from './answer.ts'
 import { minuteOf, spanOf } from './times.ts'
 
@@ -11,7 +11,7 @@ export function regular({ events: name, everyDays }: Ask<'regular'>, asked: Aske
   const { fromMs, toMs, foundedMs, readToMs } = asked.period
   const around = asked.around(name).filter(({ result }) => result === 'success')
   const events = around.filter(({ recordedMs }) => recordedMs >= fromMs && recordedMs < toMs)
-  const tried = asked.around(name).filter(({ recordedMs }) => recordedMs >= fromMs && recordedMs < toMs)
+  const tried = asked.around(name).filter((event) => asked.isDuring(event))
   if (events.length === 0) {
     const attempts = asked.during(name).length
     if (attempts === 0) return asked.gap(name)
@@ -39,11 +39,13 @@ export function regular({ events: name, everyDays }: Ask<'regular'>, asked: Aske
     }
   }
   const rows = long.map(({ from, to, ms }) => [minuteOf(from), minuteOf(to), spanOf(ms)])
-  const intervals = long.map(({ from, to, ms }): Item => ({
-    of: `interval-${timeCell(from)}`,
-    result: 'exception',
-    reason: `no ${name} for ${spanOf(ms)}, from ${minuteOf(from)} to ${minuteOf(to)} UTC`,
-  }))
+  const intervals = long.map(
+    ({ from, to, ms }): Item => ({
+      of: `interval-${timeCell(from)}`,
+      result: 'exception',
+      reason: `no ${name} for ${spanOf(ms)}, from ${minuteOf(from)} to ${minuteOf(to)} UTC`,
+    }),
+  )
   return {
     found: long.length > 0 ? 'exceptions' : 'evidence',
     short: long.length > 0 ? `no: ${longest} without one` : `yes: at most ${longest} without one`,
@@ -61,11 +63,15 @@ export function regular({ events: name, everyDays }: Ask<'regular'>, asked: Aske
 }
 
 function populationOf(events: readonly EvidenceItem[], intervals: readonly Item[] = []): Population {
-  const items = events.map((event): Item => ({
-    of: event,
-    ...(event.result === 'success' ? { result: 'no exception' } : { result: 'not counted', reason: 'it is not known to have succeeded' }),
-    cells: { outcome: event.result },
-  }))
+  const items = events.map(
+    (event): Item => ({
+      of: event,
+      ...(event.result === 'success'
+        ? { result: 'no exception' }
+        : { result: 'not counted', reason: 'it is not known to have succeeded' }),
+      cells: { outcome: event.result },
+    }),
+  )
   return { columns: ['outcome'], items: [...items, ...intervals] }
 }
 

@@ -1,10 +1,10 @@
 /** One question of a report, with its exceptions and its evidence. */
 import { Fragment } from 'preact'
 import { kindInWords } from '../../../capture/event-facts.ts'
-import type { Exported } from '../../../features/reports/populations/population-files.ts'
-import { save } from '../ledger/save.ts'
+import type { Exported } from '../../../features/reports/page/population-files.ts'
 import type { RecordedEvent } from '../../../history/recorded-event.ts'
 import { DataTable, Drawer, Icon, Time } from '../components/index.ts'
+import { save } from '../ledger/save.ts'
 import { brief, count, visible } from '../parts/format.ts'
 import { linkTo } from '../parts/route.ts'
 import { Result } from './controls.tsx'
@@ -21,7 +21,8 @@ const PAGE_SIZE = 10
 
 function SaveCsv({ name, files, items }: Exported & { readonly name: string }) {
   const saveAll = () => {
-    for (const { path, bytes } of files) save(path.split('/').at(-1)!, 'text/csv;charset=utf-8', new Blob([bytes as Uint8Array<ArrayBuffer>]))
+    for (const { path, bytes } of files)
+      save(path.split('/').at(-1)!, 'text/csv;charset=utf-8', new Blob([bytes as Uint8Array<ArrayBuffer>]))
   }
   return (
     <button type="button" onClick={saveAll}>

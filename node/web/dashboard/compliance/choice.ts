@@ -1,13 +1,24 @@
 /** The framework, the period and the sample of a report, as the address names them. */
 import { CONTROL_MAPS, type Framework } from '../../../features/reports/controls/control-maps.ts'
-import { SAMPLE_SIZE, SAMPLE_SIZE_MAX, type Sampling, whyBadSeed } from '../../../features/reports/populations/sampling.ts'
+import {
+  SAMPLE_SIZE,
+  SAMPLE_SIZE_MAX,
+  type Sampling,
+  whyBadSeed,
+} from '../../../features/reports/populations/sampling.ts'
 import { dayOf } from '../../../features/reports/questions/times.ts'
 
 const DAY = 86_400_000
 const DEFAULT_DAYS = 90
 
 /** The days are in UTC, and both are included, as for `qat report`. */
-export type Choice = Readonly<{ framework: Framework; from: string; to: string; seed?: string; sample?: string }>
+export type Choice = Readonly<{
+  framework: Framework
+  from: string
+  to: string
+  seed?: string
+  sample?: string
+}>
 
 export function defaultChoice(nowMs: number): Choice {
   return { framework: 'soc2', from: dayOf(nowMs - (DEFAULT_DAYS - 1) * DAY), to: dayOf(nowMs) }

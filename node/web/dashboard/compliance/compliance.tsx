@@ -24,7 +24,12 @@ export function Compliance() {
   const isAllowed = may('read-all') && !refuted.value
   const isReady = isAllowed && verifiedSize.value > 0 && !isBehind.value
   const start = () =>
-    startJob(address, { framework: choice.framework, ...rangeOf(choice), sampling: samplingOf(choice), trusted: trusted.value! })
+    startJob(address, {
+      framework: choice.framework,
+      ...rangeOf(choice),
+      sampling: samplingOf(choice),
+      trusted: trusted.value!,
+    })
   // Reading the whole period is costly and may be recorded, so only an address that names a report starts one.
   const isAsked = isValid && query.has('framework')
   const current = isValid && job.value?.key === address ? job.value : undefined
@@ -72,10 +77,20 @@ export function Compliance() {
           Auditor's seed
           <input name="seed" placeholder="No sample" value={draft.seed ?? ''} onInput={set('seed')} />
         </label>
-        {draft.seed && (<label>
-          Sample size
-          <input name="sample" type="number" min={1} max={SAMPLE_SIZE_MAX} placeholder={String(SAMPLE_SIZE)} value={draft.sample ?? ''} onInput={set('sample')} />
-        </label>)}
+        {draft.seed && (
+          <label>
+            Sample size
+            <input
+              name="sample"
+              type="number"
+              min={1}
+              max={SAMPLE_SIZE_MAX}
+              placeholder={String(SAMPLE_SIZE)}
+              value={draft.sample ?? ''}
+              onInput={set('sample')}
+            />
+          </label>
+        )}
         <button type="submit" class={report ? undefined : 'main'} disabled={!isAllowed}>
           Make report
         </button>

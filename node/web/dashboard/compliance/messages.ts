@@ -3,7 +3,7 @@
 import type { Trusted } from '../../../../src/light/client.ts'
 import type { AsOf } from '../../../../src/light/view-age.ts'
 import type { Framework } from '../../../features/reports/controls/control-maps.ts'
-import type { Exported } from '../../../features/reports/populations/population-files.ts'
+import type { Exported } from '../../../features/reports/page/population-files.ts'
 import type { Sampling } from '../../../features/reports/populations/sampling.ts'
 import type { Answer } from '../../../features/reports/questions/answer.ts'
 import type { AnsweredControl } from '../../../features/reports/questions/answer-all.ts'

@@ -65,7 +65,8 @@ export function Results({ report, choice }: { readonly report: ShownReport; read
           }
         >
           <p class="muted small">
-            The archive holds report.html, and the population{choice.seed && ' and the sample'} of each question as CSV.{' '}
+            The archive holds report.html, and the population{choice.seed && ' and the sample'} of each
+            question as CSV.{' '}
             {cited === 0
               ? 'The report cites no entry.'
               : `Its evidence.html proves ${proven.size < cited ? `${proven.size.toLocaleString()} of ` : ''}the ${count(cited, 'cited entry', 'cited entries')} offline. Send the trust policy separately.`}
@@ -104,8 +105,8 @@ export function Results({ report, choice }: { readonly report: ShownReport; read
         <pre>
           qat report --framework {choice.framework} --from {choice.from} --to {choice.to} --policy policy
           --out {name}
-{choice.seed && ` --seed ${shellWord(choice.seed)}`}
-{choice.sample && ` --sample ${choice.sample}`}
+          {choice.seed && ` --seed ${shellWord(choice.seed)}`}
+          {choice.sample && ` --sample ${choice.sample}`}
         </pre>
       </Card>
       {control && answer && <AnswerDrawer {...{ report, control, answer }} onClose={close} />}

@@ -10,7 +10,7 @@ import { nodeCall } from '../../../client/node-call.ts'
 import { serverFiles } from '../../../client/server-files.ts'
 import { builtInMap } from '../../../features/reports/controls/control-maps.ts'
 import { makeReport } from '../../../features/reports/make-report.ts'
-import { allFiles } from '../../../features/reports/populations/population-files.ts'
+import { allFiles } from '../../../features/reports/page/population-files.ts'
 import { uncoveredPart, untilText, whyIncomplete } from '../../../features/reports/questions/coverage.ts'
 import { REPORT_FILES, renderReport } from '../../../features/reports/render-report.ts'
 import { closeEpochBefore } from '../../../history/close-epoch.ts'
@@ -50,7 +50,10 @@ async function make({ framework, fromMs, toMs, sampling, trusted }: Order): Prom
   const onSlow = (notice: string) => {
     step = notice.replace(/\.$/, '')
   }
-  const made = await makeReport(log, builtInMap(framework), { fromMs, toMs, sampling }, onProgress, { call, onSlow })
+  const made = await makeReport(log, builtInMap(framework), { fromMs, toMs, sampling }, onProgress, {
+    call,
+    onSlow,
+  })
 
   send({ state: 'running', step: 'Verifying the evidence' })
   const [styles, proofPage] = await Promise.all([textOf('assets/report.css'), textOf('verify')])
@@ -59,15 +62,25 @@ async function make({ framework, fromMs, toMs, sampling, trusted }: Order): Prom
     fill: async (data) => withProofs(proofPage, await withPolicyHistory(data, call)),
   })
   const { controls, unclassified, period, populations, state, madeMs } = made.report
-  const files = { [REPORT_FILES.page]: page, ...(evidence && { [REPORT_FILES.evidence]: evidence }), ...Object.fromEntries(allFiles(populations).map(({ path, bytes }) => [path, bytes])) }
+  const files = {
+    [REPORT_FILES.page]: page,
+    ...(evidence && { [REPORT_FILES.evidence]: evidence }),
+    ...Object.fromEntries(allFiles(populations).map(({ path, bytes }) => [path, bytes])),
+  }
   return {
     controls: controls.map(({ answers, ...control }) => ({
       ...control,
       answers: answers.map((whole) => {
-const { plots: _, cited, ...answer } = whole
-const { sample, ...population } = populations.get(whole)!
+        const { plots: _, cited, ...answer } = whole
+        const { sample, ...population } = populations.get(whole)!
         const events = [...new Set(cited)]
-        return { ...answer, population, sample, cited: events.slice(0, CITED_SHOWN), citedCount: events.length }
+        return {
+          ...answer,
+          population,
+          sample,
+          cited: events.slice(0, CITED_SHOWN),
+          citedCount: events.length,
+        }
       }),
     })),
     ...{ unclassified, size: state.size, madeMs },

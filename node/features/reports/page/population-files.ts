@@ -5,9 +5,17 @@ import { visible } from '../../../../src/visible.ts'
 import { actorText } from '../../../history/actors.ts'
 import type { RecordedEvent } from '../../../history/recorded-event.ts'
 import { type CsvCell, csvText } from '../../../platform/csv-writer.ts'
-import type { Evidence } from '../evidence.ts'
+import {
+  eventOf,
+  eventsOf,
+  type Item,
+  isCounted,
+  type NamedItem,
+  namedItems,
+  numbering,
+  timeCell,
+} from '../populations/population.ts'
 import type { AnsweredControl, AnsweredQuestion } from '../questions/answer-all.ts'
-import { eventOf, eventsOf, type Item, isCounted, type NamedItem, namedItems, numbering, timeCell } from './population.ts'
 
 export interface CsvFile {
   /** Relative to the report. */
@@ -29,7 +37,11 @@ export interface PopulationFiles extends Exported {
   readonly sample?: Exported
 }
 
-type Proved = Pick<Evidence, 'entries' | 'listed'>
+/** The entries that the evidence shows and lists, by their indexes. */
+interface Proved {
+  readonly entries: ReadonlyMap<number, unknown>
+  readonly listed: ReadonlySet<number>
+}
 
 export const POPULATIONS = 'populations'
 /** Excel drops what follows row 1,048,576. */
@@ -63,7 +75,9 @@ export function populationFiles(
   }
   return new Map(
     controls.flatMap(({ number, answers }) =>
-      answers.map((answer, i) => [answer, filesOf(answer, unique(`${fileNameOf(number)}-q${i + 1}`))] as const),
+      answers.map(
+        (answer, i) => [answer, filesOf(answer, unique(`${fileNameOf(number)}-q${i + 1}`))] as const,
+      ),
     ),
   )
 }
@@ -73,7 +87,11 @@ export function allFiles(populations: ReadonlyMap<unknown, PopulationFiles>): Cs
 }
 
 function fileNameOf(number: string): string {
-  const words = number.split(':')[0]!.toLowerCase().slice(0, NAME_LENGTH_MAX).match(/[a-z0-9]+/g)
+  const words = number
+    .split(':')[0]!
+    .toLowerCase()
+    .slice(0, NAME_LENGTH_MAX)
+    .match(/[a-z0-9]+/g)
   return words?.join('-') ?? 'control'
 }
 
@@ -104,7 +122,11 @@ function exported(
     return { path, bytes, sha256: toHex(sha256(bytes)) }
   })
   const counted = items.filter(isCounted)
-  return { files, items: counted.length, shown: counted.filter((item) => proofOf(item, proved) === 'shown').length }
+  return {
+    files,
+    items: counted.length,
+    shown: counted.filter((item) => proofOf(item, proved) === 'shown').length,
+  }
 }
 
 function proofOf(item: Item, proved: Proved | undefined): 'shown' | 'listed' | 'none' {
