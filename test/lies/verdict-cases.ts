@@ -56,6 +56,8 @@ async function mirror(ledger: Ledger): Promise<void> {
 const saysPruned = ([line]: JsonObject[]) => line?.prunedBefore !== undefined
 const failsAsPruned = (lines: JsonObject[]) => saysPruned(lines) && lines[0]!.ok === false
 
+const SNAPSHOT = 'gate snapshot --environment production --rules RULES RUNNING'
+
 const comparison = { mayBeOld: true, isDated: true } as const
 
 export const VERDICT_CASES: readonly Case[] = [
@@ -81,9 +83,11 @@ export const VERDICT_CASES: readonly Case[] = [
     admits: ({ allowed }: JsonObject) => !allowed,
   },
   {
-    line: 'gate snapshot --environment production --rules RULES RUNNING',
-    ...{ token: 'PIPELINE', writes: true, isDated: true, honest: [1, /"refused".*ended with/] },
+    line: SNAPSHOT,
+    ...{ token: 'ADMIN', writes: true, isDated: true, honest: [1, /"refused".*ended with.*"since"/] },
     result: members('passed', 'images'),
+    // The node must not be able to hide the previous snapshot, either.
+    before: (ledger) => ledger.succeed(SNAPSHOT, 1),
   },
   {
     line: 'permit issue --decision OVERRULED --deployer d --target production --kem-key DEPLOYER_JWK',

@@ -79,6 +79,14 @@ export class GateLog {
     return this.#explained(this.recent.read())
   }
 
+  /** Waits briefly for an entry: behind one address may be several nodes, and the next one has it a moment later. */
+  async readPast(index: number): Promise<void> {
+    for (let i = 0; this.recent.size <= index && i < READS_MAX; i++) {
+      await sleep(READ_AGAIN_MS)
+      await this.read()
+    }
+  }
+
   #explained(reading: Promise<void>): Promise<void> {
     return reading.catch((error: unknown) => {
       throw readingFailure(error, this.#reading.rpc)
@@ -98,11 +106,7 @@ export class GateLog {
     if (subject !== undefined && recorded.some(({ event }) => event.subject !== subject))
       await this.#explained(this.recent.readAll('a secret was removed from the subject'))
     await this.read()
-    // Behind one address may be several nodes. The next one has the entry a moment later.
-    for (let i = 0; this.recent.size <= last && i < READS_MAX; i++) {
-      await sleep(READ_AGAIN_MS)
-      await this.read()
-    }
+    await this.readPast(last)
     return recorded.map(({ event, id, index }) => {
       const own = this.recent.events.findLast((each) => each.index === index && each.id === event.id)
       if (own && isRecordOf(own, event)) return { id, own }

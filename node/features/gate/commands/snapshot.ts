@@ -32,7 +32,7 @@ export async function snapshot(path: string, options: SnapshotOptions): Promise<
   const rules = await loadRules(options.policy, options.trustedRoot)
   const text = await readTextInput(path, INPUT_BYTES_MAX)
   const uses = inFile(path, () => readUses(text))
-  const log = await openLog(options, wantedFor(environment, rules))
+  const log = await openLog(options, wantedFor(rules))
   const taken = await takeSnapshot(log, rules, { environment, source, uses, ignored })
   const { images, entries, asOf } = taken
   const passed = !images.some(lacksPass)

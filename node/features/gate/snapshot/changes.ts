@@ -4,7 +4,7 @@ import { formatInstant, type JsonObject } from '../../../../src/json.ts'
 import { known } from '../../../capture/members.ts'
 import { lacksPass, type RunningImage, referenceOf, type Snapshot } from '../../../history/model/running.ts'
 
-/** A gate reads at least one day, so the next run finds a full snapshot. */
+/** Limits how far back the next run must read. */
 const FULL_EVERY_MS = 12 * 3_600_000
 /** Leaves room in an entry for the patterns and the attributes of a pipeline. */
 const PART_BYTES = 24_000
@@ -14,6 +14,8 @@ export interface Previous {
   readonly atMs: number
   /** By their references. */
   readonly images: ReadonlyMap<string, RunningImage>
+  /** The full snapshot that it builds on was found. Otherwise, `images` may lack some that have a pass. */
+  readonly isWhole: boolean
   /** What the next snapshot builds on. Undefined if it must be a full one. */
   readonly base: number | undefined
 }
@@ -33,8 +35,9 @@ export function previousOf(snapshots: readonly Snapshot[], nowMs: number): Previ
     }
   }
   const [oldest, newest] = [chain[0]!.parts[0]!, chain.at(-1)!.parts[0]!]
-  const isRecent = oldest.base === undefined && nowMs - oldest.event.recordedMs < FULL_EVERY_MS
-  return { atMs: newest.event.recordedMs, images, base: isRecent ? newest.asked : undefined }
+  const isWhole = oldest.base === undefined
+  const isRecent = isWhole && nowMs - oldest.event.recordedMs < FULL_EVERY_MS
+  return { atMs: newest.event.recordedMs, images, isWhole, base: isRecent ? newest.asked : undefined }
 }
 
 /** All that runs, with its change, and then what has stopped. */
