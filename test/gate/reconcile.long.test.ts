@@ -1,6 +1,6 @@
 /** `qat gate reconcile` with a real Gitea whose webhook is off for a while, closed reads and the role `gate`. */
 import assert from 'node:assert/strict'
-import { writeFile } from 'node:fs/promises'
+import { readFile, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
@@ -170,6 +170,25 @@ describe('qat gate reconcile', function () {
     assert.equal(await count({ type: 'reconciliation.unreported' }), 2)
     assert.equal(await count({ text: [PASSWORD] }), 0)
     assert.equal((await reconcile(0, '--since', hidden[1]!)).commits, 1)
+  })
+
+  it('has the next report name these commits', async () => {
+    const env = { QAT_TOKEN: token, QAT_RPC: cluster.url('alpha'), CHROMIUM: path('no-browser') }
+    const args = [
+      'report',
+      '--framework',
+      'soc2',
+      '--from',
+      '1d',
+      '--policy',
+      path('policy'),
+      '--out',
+      path('report'),
+    ]
+    const { code, stderr } = await qat(args, { env })
+    assert.equal(code, 0, stderr)
+    const report = await readFile(path('report', 'report.html'), 'utf8')
+    for (const each of hidden) assert.ok(report.includes(each.slice(0, 12)), each)
   })
 
   it('resolves a commit after a redelivery, and is not misled by a replaced history', async () => {
