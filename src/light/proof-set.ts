@@ -28,6 +28,7 @@ import {
   leavesOfRecords,
   type PlacedLeaf,
   printRecords,
+  type RecordLeaves,
 } from './records.ts'
 
 /** A set as read. Nothing in it is verified. */
@@ -77,8 +78,8 @@ export function encodeProofSet(
     })),
     subtrees: joinPaths(size, placed).map(({ start, end, hash }) => ({ start, end, hash: toHex(hash) })),
   })
-  // Making each bundle once throws if a leaf or hash is missing.
-  for (const _ of bundlesOf(decodeProofSet(bytes), new Uint8Array()));
+  // This throws if a leaf or hash is missing.
+  for (const _ of placedEntries(decodeProofSet(bytes)));
   return bytes
 }
 
@@ -177,7 +178,21 @@ export function* bundlesOf(
   updates?: Uint8Array,
   moreUpdates?: readonly Uint8Array[],
 ): Generator<ChainedBundle> {
-  const { size, certificate, leaves, eventPaths, subtrees } = set
+  for (const { index, leaf, path, records } of placedEntries(set)) {
+    yield {
+      entry: leaf,
+      proof: utf8(printTlogProof({ index, path, checkpoint: set.certificate })),
+      // Every verifier decodes them, which takes most of its time.
+      records: utf8(printRecords(records)),
+      policy,
+      ...(updates && { updates }),
+      ...(moreUpdates && { moreUpdates }),
+    }
+  }
+}
+
+function* placedEntries(set: ProofSet): Generator<PlacedLeaf & { readonly records: RecordLeaves }> {
+  const { size, leaves, eventPaths, subtrees } = set
   const pathOf = splitPaths(
     size,
     new Map([...leaves].map(([index, { bytes }]) => [index, leafHash(bytes)])),
@@ -190,7 +205,7 @@ export function* bundlesOf(
   }
   const { sealOf, recordOf } = indexRecords(set)
   for (const index of set.entries) {
-    const { leaf, path } = placed(index)
+    const entry = placed(index)
     const record = recordOf(index)?.index
     const inGroup = groupPlaceOf(leaves.get(index)!.envelope)
     const signature = inGroup && placed(groupRange(index, inGroup).signature)
@@ -200,15 +215,7 @@ export function* bundlesOf(
       seal: placed(sealOf(index).index),
       ...(record !== undefined && { submitter: placed(record) }),
     }
-    yield {
-      entry: leaf,
-      proof: utf8(printTlogProof({ index, path, checkpoint: certificate })),
-      // Every verifier decodes them, which takes most of its time.
-      records: utf8(printRecords(records)),
-      policy,
-      ...(updates && { updates }),
-      ...(moreUpdates && { moreUpdates }),
-    }
+    yield { ...entry, records }
   }
 }
 
