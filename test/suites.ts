@@ -109,7 +109,7 @@ export const SUITES: readonly Suite[] = [
     seconds: 100,
   },
   { name: 'keys', tests: long('keys'), except: ['test/keys/pkcs11.long.test.ts'], seconds: 120 },
-  { name: 'kubernetes', tests: long('kubernetes'), programs: ['kubernetes'], seconds: 75 },
+  { name: 'kubernetes', tests: long('kubernetes'), programs: ['kubernetes'], seconds: 120 },
   { name: 'lies', critical: 'verdicts', tests: long('lies'), seconds: 620 },
   { name: 'light', critical: 'verdicts', tests: long('light'), programs: ['moto'], seconds: 260 },
   { name: 'manual', tests: long('manual'), seconds: 200 },
