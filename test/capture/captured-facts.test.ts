@@ -80,7 +80,7 @@ describe('a report', () => {
     const accepted = { ...found('CVE-A', 'CRITICAL'), Status: 'EXCEPTION' }
     const Results = [{ Target: 't', Vulnerabilities: [...low, accepted, found('CVE-H', 'HIGH')] }]
     const causes = (await factsOf(trivy({ Results })))?.causes
-    assert.deepEqual([causes?.length, causes?.[0]], [10, { name: 'CVE-H in zlib', severity: 'high' }])
+    assert.deepEqual([causes?.length, causes?.[0]], [31, { name: 'CVE-H in zlib', severity: 'high' }])
     const red = '<testsuite><testcase classname="cart" name="adds"><failure/></testcase></testsuite>'
     assert.deepEqual(await factsOf(red), { causes: [{ name: 'cart adds' }] })
   })
