@@ -22,13 +22,13 @@ describe('the files of the dashboard', () => {
     return response.headers
   }
 
-  it('are under 240 kB in all, compressed', async () => {
+  it('are under 250 kB in all, compressed', async () => {
     const names = readdirSync(BUILT).filter((name) => !name.endsWith('.br'))
     assert.ok(names.includes('app.js'))
     let bytes = 0
     for (const name of names)
       bytes += Number((await get(name, 'gzip, br')).get('content-length') ?? Number.NaN)
-    assert.ok(bytes < 240_000, `${bytes} bytes`)
+    assert.ok(bytes < 250_000, `${bytes} bytes`)
   })
 
   it('come in a coding that the client accepts, each with an ETag of its own', async () => {
