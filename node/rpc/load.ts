@@ -38,6 +38,9 @@ const RESERVE_BYTES = 4_194_304
 
 const RETRY_AFTER_MS = 1_000
 
+/** A saturated node has only a few turns a second. With fewer lookups in each, their queue would grow at modest rates. */
+const LOOKUPS_PER_TURN = 16
+
 /** Accounts for the reads and the memory of one message. */
 export interface Burden {
   /** Runs `work` when its turn comes. `work` reports its cost in bytes. Throws ServiceError overloaded. */
@@ -94,7 +97,7 @@ export class Load {
     this.#clock = clock
     this.#turns = new FairQueue(overloaded, limits.turns)
     this.#lookups = new FairQueue(overloaded, limits.turns)
-    this.#lookupPacer = new Pacer(clock, limits.turns.atOnce)
+    this.#lookupPacer = new Pacer(clock, LOOKUPS_PER_TURN)
     this.#budget = limits.costBurst
     this.#filledMs = clock.elapsed()
   }

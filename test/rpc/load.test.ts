@@ -78,6 +78,17 @@ describe('the load of callers', () => {
     assert.equal(proofs, 4)
   })
 
+  it('serves the lookups that have arrived during a long turn together, and spreads a flood over turns', async () => {
+    const { take, settle } = setUp()
+    let proofs = 0
+    const turnEnds = new Promise((resolve) => setImmediate(resolve))
+    for (let i = 0; i < 20; i++) void take('auditor').read(async () => proofs++, true)
+    await turnEnds
+    assert.equal(proofs, 16)
+    await settle()
+    assert.equal(proofs, 20)
+  })
+
   it('drops an answer that its client does not read once it is stale and room is needed', async () => {
     const { cut, take, to } = setUp()
     const stuck = take('10.0.0.1')

@@ -37,7 +37,8 @@ describe('reads on the calling thread', () => {
     const proof = () => quick.reserved(async () => [await isQuick(3), await isQuick(3)])
     assert.deepEqual(await proof(), [true, true])
     assert.equal(await isQuick(0.1), false)
-    assert.deepEqual([...(await proof()), ...(await proof())], [true, true, false, false])
+    for (let i = 0; i < 5; i++) assert.deepEqual(await proof(), [true, true])
+    assert.deepEqual(await proof(), [false, false])
   })
 
   it('keep the budget of a waiting proof from all other work', async () => {

@@ -4,14 +4,14 @@
  * a dozen reads in a row.
  *
  * Each turn has a budget of time. Reads beyond it go to the pool, or wait for the next turn. So a long walk through the store lets other work in, and a
- * slow disk delays a turn by one read, or by four of lookups. A disk that hangs stops the whole node, and the others take it for dead.
+ * slow disk delays a turn by one read, or by twelve of lookups. A disk that hangs stops the whole node, and the others take it for dead.
  * Lookups of clients, such as proofs, have a budget of their own, because intake and the feed's consumers use up the
  * common one under load.
  */
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { type Clock, nextTurn, systemClock } from '../../platform/clock.ts'
 
-const TURN_MS = { common: 2, reserved: 10 }
+const TURN_MS = { common: 2, reserved: 36 }
 /** What a read counts at least. Its caller works on the result, too. */
 const READ_MS_MIN = 0.05
 /** What it counts at most. On shared cores, a read may only seem slow because the thread was preempted. */
