@@ -51,6 +51,7 @@ function causesIn(data: Json | undefined): Cause[] {
   const findings = [...objectsAt(data, 'worst'), ...objectsAt(data, 'further')].map((finding) => ({
     name: [textAt(finding, 'rule'), textAt(finding, 'in')].filter(Boolean).join(' in '),
     severity: textAt(finding, 'severity'),
+    ...(typeof finding.version === 'string' && { version: finding.version }),
     ...(Number.isSafeInteger(finding.count) && Number(finding.count) > 1 && { count: Number(finding.count) }),
   }))
   return [...textsAt(data, 'failedTests').map((name) => ({ name })), ...findings]

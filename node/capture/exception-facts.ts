@@ -21,6 +21,10 @@ export interface ExceptionScope {
   readonly isVex?: true
 }
 
+/** The artifact that a subject such as `registry.example/app@sha256:…` names. */
+export const digestIn = (subject: string): string | undefined =>
+  /(?:^|@)(sha256:[0-9a-f]{64})$/.exec(subject)?.[1]
+
 export interface Grant extends ExceptionScope {
   readonly reason: string
   /** From its recording, so that no sender's clock matters. A VEX statement has none: it lasts as long as the rules allow. */

@@ -85,6 +85,8 @@ export interface Cause {
   readonly name: string
   /** Of a finding. */
   readonly severity?: string | undefined
-  /** How many findings have this name and severity, if more than one. */
+  /** Of the package that has the finding. */
+  readonly version?: string
+  /** How many findings have this name, version and severity, if more than one. */
   readonly count?: number
 }

@@ -200,6 +200,21 @@ describe('an exception', () => {
     )
     assert.equal(passed().wait(DAY).by('ci', 'scan').decide().why(GATED), 'met')
   })
+
+  it('is not outlived because other rules of the same name have passed elsewhere', () => {
+    const ledger = new Governed().grant().decide().wait(DAY)
+    ledger.by('release', 'gate.passed', { policy: { name: 'gate.yaml', sha256: 'other' } }, { source: '/qa' })
+    assert.match(ledger.why(GATED), /expired/)
+  })
+
+  it('for an artifact is withdrawn under any of its names', () => {
+    const names = [digest('a'), `r.example/app@${digest('a')}`]
+    for (const [given, taken] of [names, names.toReversed()]) {
+      const ledger = new Governed().grant({}, { subject: given! })
+      ledger.by('bob', 'exception.withdrawn', {}, { subject: taken! })
+      assert.match(ledger.why(SCAN, { artifact: digest('a') }), /withdrawn/)
+    }
+  })
 })
 
 describe('an author', () => {
@@ -221,6 +236,18 @@ describe('an author', () => {
         .why(SCAN, { artifact: digest('a') }),
       AUTHOR,
     )
+  })
+
+  it('is found at admission, through the decision that has refused the image', () => {
+    const image = { subject: `r.example/app@${digest('a')}`, artifact: digest('a') }
+    const refused = (ledger: Governed, about = {}) =>
+      ledger
+        .by('release', 'gate.refused', { artifact: digest('a'), ...about })
+        .grant({ evidence: 'passed gate' }, { authid: 'anna', subject: digest('a') })
+        .why(GATED, image)
+    assert.match(refused(new Governed().merge(1), merged), AUTHOR)
+    assert.match(refused(new Governed().merge(1).by('ci', 'test.passed', {}, merged)), AUTHOR)
+    assert.match(refused(new Governed().by('anna', 'dev.cdevents.change.created.0.3.0')), AUTHOR)
   })
 
   it('is also who pushed directly, or logged the change', () => {
@@ -247,6 +274,7 @@ describe('an author', () => {
 const finding = (VulnerabilityID: string, PkgName = 'openssl', Severity = 'HIGH') => ({
   VulnerabilityID,
   PkgName,
+  InstalledVersion: '3.1',
   Severity,
 })
 const scanned = (Vulnerabilities: object[], suppressed: object[] = []) =>
@@ -350,6 +378,95 @@ describe('a VEX statement', () => {
       assert.match(await why(vex(statement)), /1 open high/, JSON.stringify(statement))
   })
 
+  it('is about one package, in the version that it names', async () => {
+    for (const [purl, name, InstalledVersion, isCovered] of [
+      ['apk/alpine/openssl@3.2', 'openssl', '3.1', false],
+      ['apk/alpine/openssl@3.2', 'openssl', undefined, false],
+      ['apk/alpine/openssl', 'openssl', '3.1', true],
+      ['deb/debian/libstdc%2B%2B6@12%2Bdeb1?epoch=1', 'libstdc++6', '1:12+deb1', true],
+      ['npm/%40one/core@1', '@one/core', '1', true],
+      ['npm/%40one/core@1', '@other/core', '1', false],
+      ['npm/%40one/core@1', 'core', '1', false],
+      ['npm/core@1', '@one/core', '1', false],
+      ['golang/go.example/one/v2@2.1', 'go.example/one/v2', 'v2.1', true],
+      ['golang/go.example/one/v2', 'go.example/other/v2', 'v2.1', false],
+      ['maven/org.one/core@1', 'org.one:core', '1', true],
+      ['maven/org.one/core@1', 'org.other:core', '1', false],
+    ] as const)
+      for (const statement of [about(`pkg:${purl}`), about('pkg:oci/app', `pkg:${purl}`)]) {
+        const ledger = await scanned([{ ...finding('CVE-1', name), InstalledVersion }])
+        await ledger.file('security', vex(statement))
+        assert.equal(ledger.why(CLEAN) === 'met', isCovered, `${purl} for ${name}`)
+      }
+    const both = await scanned([finding('CVE-1'), { ...finding('CVE-1'), InstalledVersion: '3.0' }])
+    assert.match((await both.file('security', vex(about('pkg:apk/openssl@3.1')))).why(CLEAN), /1 open high/)
+  })
+
+  it('finds the version in the reports of Grype and CycloneDX', async () => {
+    const [id, severity] = ['CVE-1', 'high']
+    for (const report of [
+      {
+        descriptor: { name: 'grype' },
+        matches: [{ vulnerability: { id, severity }, artifact: { name: 'openssl', version: '3.1' } }],
+      },
+      {
+        bomFormat: 'CycloneDX',
+        vulnerabilities: [
+          { id, ratings: [{ severity }], affects: [{ ref: 'pkg:apk/openssl@3.1?arch=x86' }] },
+        ],
+      },
+    ]) {
+      const ledger = await new Governed().file('ci', report)
+      assert.match((await ledger.file('security', vex(about('pkg:apk/openssl@3.2')))).why(CLEAN), /1 open/)
+      assert.equal((await ledger.file('security', vex(about('pkg:apk/openssl@3.1')))).why(CLEAN), 'met')
+    }
+  })
+
+  it('is limited by the namespace, hash or versions of its product', async () => {
+    const hashed = (name: string) =>
+      vex({ products: [{ '@id': 'pkg:oci/app', hashes: { 'sha-256': digest(name).slice(7) } }] })
+    const bom = (version: object) => ({
+      bomFormat: 'CycloneDX',
+      metadata: { component: { name: 'app', 'bom-ref': 'self' } },
+      vulnerabilities: [
+        { id: 'CVE-1', analysis: { state: 'resolved' }, affects: [{ ref: 'self', versions: [version] }] },
+      ],
+    })
+    const xml = (version: string) =>
+      `<bom xmlns="http://cyclonedx.org/schema/bom/1.5"><vulnerabilities><vulnerability><id>CVE-1</id>
+      <analysis><state>resolved</state></analysis><affects><target><ref>pkg:apk/openssl</ref><versions><version>
+      <version>${version}</version><status>unaffected</status></version></versions></target></affects>
+      </vulnerability></vulnerabilities></bom>`
+    for (const each of [hashed('a'), bom({ version: '1.2', status: 'unaffected' }), xml('3.1')])
+      assert.equal(await why(each), 'met')
+    for (const each of [
+      hashed('b'),
+      bom({ version: '1.3', status: 'unaffected' }),
+      bom({ version: '1.2', status: 'affected' }),
+      bom({ version: '1.2' }),
+      bom({ range: 'vers:generic/>=2', status: 'unaffected' }),
+      xml('3.2'),
+    ])
+      assert.match(await why(each), /1 open high/, JSON.stringify(each))
+    const grantOf = async (id: string) =>
+      (await new Governed().file('security', vex(about(id, 'zlib')), { subject: 'acme/app@1' })).events[0]!
+        .facts?.grants
+    assert.ok(await grantOf('pkg:github/acme/app'))
+    assert.equal(await grantOf('pkg:github/other/app'), undefined)
+  })
+
+  it('is withdrawn by the subject that it was logged for, and by the name that a refusal prints', async () => {
+    for (const statement of [about('pkg:apk/alpine/openssl@3.1'), about(`pkg:oci/app@${digest('a')}`)])
+      for (const end of [
+        (ledger: Governed) => ledger.by('bob', 'exception.withdrawn', { finding: 'CVE-1 in openssl' }),
+        (ledger: Governed) => ledger.file('security', vex({ ...about('pkg:oci/app'), status: 'affected' })),
+      ])
+        assert.match(
+          (await end(await stated(vex(statement)))).why(CLEAN, { artifact: digest('a') }),
+          /withdrawn/,
+        )
+  })
+
   it('needs an allowed reporter, and ends after maxDays', async () => {
     assert.match((await stated(vex({}), 'ci')).why(CLEAN), /VEX statement in entry 1 is by ci, who may not/)
     assert.match((await stated(vex({}))).wait(7 * DAY).why(CLEAN), /expired/)
@@ -376,7 +493,7 @@ describe('a VEX statement', () => {
     const xml = `<bom xmlns="http://cyclonedx.org/schema/bom/1.5"><metadata><component bom-ref="self"><name>app</name></component></metadata>
       <vulnerabilities><vulnerability><id>CVE-1</id><analysis><state>not_affected</state></analysis>
       <affects><target><ref>self</ref></target></affects></vulnerability></vulnerabilities></bom>`
-    for (const each of [bom('1.2', 'self'), bom('1.2', 'urn:cdx:1/1#pkg:apk/openssl@3'), xml])
+    for (const each of [bom('1.2', 'self'), bom('1.2', 'urn:cdx:1/1#pkg:apk/openssl@3.1'), xml])
       assert.equal(await why(each), 'met')
     for (const each of [bom('1.1', 'self'), bom('1.2', 'pkg:apk/curl')])
       assert.match(await why(each), /1 open high/)
@@ -431,6 +548,25 @@ describe('an emergency release', () => {
     )
     assert.match(approved().by('bob', 'exception.withdrawn').why(), /withdrawn/)
     assert.equal(approved().by('bob', 'exception.withdrawn', { evidence: SCAN }).why(), 'met')
+  })
+
+  it('gets no new deadline by being declared again', () => {
+    const overdue = new Governed().emergency().wait(DAY).emergency()
+    assert.match(overdue.why(), /needed an approval by 2026-02-01 12:00:00 UTC/)
+    assert.equal(overdue.by('bob', 'emergency.approved').why(), 'met')
+    assert.equal(
+      overdue
+        .wait(30 * DAY)
+        .emergency()
+        .why(),
+      'met',
+    )
+    const renewed = new Governed()
+      .emergency()
+      .wait(23 * HOUR)
+      .by('release', 'exception.withdrawn')
+    assert.match(renewed.emergency().decide().wait(HOUR).why(GATED), /needed an approval/)
+    assert.equal(new Governed().emergency({}, { authid: 'ci' }).wait(DAY).emergency().why(), 'met')
   })
 
   it('takes no approval in advance, for another release, or from who released or wrote it', () => {
@@ -490,7 +626,22 @@ describe('warning mode', () => {
     )
   })
 
-  it('gives no passed gate, and replaces an earlier one', () => {
+  it('changes no verdict of an enforced requirement', () => {
+    const ledger = new Governed().by('ci', 'artifact.attested', built('a', 'old'))
+    for (const commit of ['old', 'new']) ledger.by('ci', 'test.passed', {}, { commit: sha(commit) })
+    const why = (reporters: string[], about = {}) =>
+      ledger.judge(
+        [
+          { evidence: 'provenance statement', reporters, mode: 'warn' },
+          { evidence: 'successful test', reporters: ['ci'] },
+        ],
+        { artifact: digest('a'), ...about },
+      )[1]!.against ?? 'met'
+    assert.match(why(['ci'], { commit: sha('new') }), /^Provenance says/)
+    assert.equal(why(['builder']), 'met')
+  })
+
+  it('for all requirements gives no passed gate, and replaces an earlier one', () => {
     const ledger = new Governed().grant().decide().decide({ evidence: 'approval', mode: 'warn' })
     assert.match(ledger.why(GATED), /ended with "warned"/)
     assert.match(

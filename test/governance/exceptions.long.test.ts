@@ -14,6 +14,10 @@ const FILES = {
   'gate.yaml': `${SCANNED}exceptions: { grantedBy: [security, anna], maxDays: 30 }
 emergencies: { releasedBy: [on-call], approvedBy: [security, anna], withinHours: 24 }`,
   'warn.yaml': `${SCANNED}mode: warn`,
+  'gradual.yaml': workloads(
+    'evidence: successful test }, { phase: test, evidence: security scan, mode: warn',
+  ),
+  'hasty.yaml': `${SCANNED}emergencies: { releasedBy: [on-call], approvedBy: [security], withinHours: 0.000001 }`,
   'deploy.yaml': workloads('evidence: passed gate, reporters: [release, on-call]'),
   'trivy.json': JSON.stringify({
     SchemaVersion: 2,
@@ -174,6 +178,25 @@ describe('the recorded ways past a gate', function () {
     assert.match(await gate('web@1 --rules deploy.yaml', 1), /"warned"/)
   })
 
+  it('give a passed gate and a permit while one new requirement only warns', async () => {
+    await run('ci', 'log --require --type test.passed --subject web@2')
+    const warned = await gate('web@2 --rules gradual.yaml')
+    await gate('web@2 --rules deploy.yaml')
+    const [, decision] = /WARN.*may be released.*decision is entry (\d+)/s.exec(warned)!
+    await run(
+      'release',
+      `permit issue --decision ${decision} --deployer ops --ledger-policy policy --target production --kem-key own.jwk`,
+    )
+    const found = await cluster.call('alpha', 'entry.query', { type: 'gate.warned', subject: 'web@2' })
+    assert.equal(found.entries.length, 1)
+  })
+
+  it('refuse to declare an overdue emergency release again', async () => {
+    const release = 'web@3 --rules hasty.yaml --emergency Down'
+    await gate(release, 0, 'on-call')
+    assert.match(await gate(release, 1, 'on-call'), /needed an approval.*cannot be declared again/s)
+  })
+
   it('reject a grant whose scope is unclear', async () => {
     for (const scope of [
       '--subject * --finding a',
@@ -187,7 +210,7 @@ describe('the recorded ways past a gate', function () {
   it('are all in one proof of completeness, without other decisions', async () => {
     await prove('all.html')
     const verified = await run('stranger', 'verify all.html --kind exception --policy policy')
-    assert.match(verified, /\b12 entries/)
+    assert.match(verified, /\b13 entries/)
     assert.doesNotMatch(verified, /gate\.(?:passed|refused)/)
   })
 })

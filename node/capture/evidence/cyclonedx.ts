@@ -3,6 +3,7 @@ import type { Json, JsonObject } from '../../../src/json.ts'
 import { at, known, objectsAt, tally, textAt } from '../members.ts'
 import type { Hints } from './kinds.ts'
 import { originFacts } from './origin.ts'
+import { packageOf } from './packages.ts'
 import {
   type Finding,
   scanFacts,
@@ -20,11 +21,17 @@ interface Rating {
   readonly score: string | undefined
 }
 
+interface Target {
+  /** The `bom-ref` of a component. */
+  readonly ref: string
+  /** If there are any, the analysis is about these alone. A range has no `version`. */
+  readonly versions: readonly { readonly version: string | undefined; readonly status: string | undefined }[]
+}
+
 interface Vulnerability {
   readonly id: string | undefined
   readonly ratings: readonly Rating[]
-  /** The `bom-ref` of components. */
-  readonly affects: readonly string[]
+  readonly affects: readonly Target[]
   readonly state: string | undefined
 }
 
@@ -51,7 +58,10 @@ export function cyclonedxSummary(bom: JsonObject, { isScan }: Hints): JsonObject
       severity: textAt(rating, 'severity'),
       score: textAt(rating, 'score'),
     })),
-    affects: objectsAt(each, 'affects').flatMap((target) => textAt(target, 'ref') ?? []),
+    affects: objectsAt(each, 'affects').flatMap((target) => {
+      const ref = textAt(target, 'ref')
+      return ref === undefined ? [] : { ref, versions: objectsAt(target, 'versions').map(versionOf) }
+    }),
     state: textAt(each, 'analysis.state'),
   }))
   const tools = [...objectsAt(bom, 'metadata.tools.components'), ...objectsAt(bom, 'metadata.tools')]
@@ -81,6 +91,8 @@ export function cyclonedxSummary(bom: JsonObject, { isScan }: Hints): JsonObject
   )
 }
 
+const versionOf = (item: JsonObject) => ({ version: textAt(item, 'version'), status: textAt(item, 'status') })
+
 /** What the bill is about. */
 function aboutOf(component: Json | undefined): JsonObject {
   const [name, version, purl] = ['name', 'version', 'purl'].map((field) => textAt(component, field))
@@ -98,7 +110,8 @@ export function cyclonedxXml({ attributes: root }: Element, { isScan }: Hints): 
   const components: Component[] = []
   const vulnerabilities: Vulnerability[] = []
   let ratings: Rating[] = []
-  let affects: string[] = []
+  let affects: Target[] = []
+  let versions: Target['versions'][number][] = []
   let state: string | undefined
   let about: JsonObject = {}
   let ownRef: string | undefined
@@ -123,11 +136,15 @@ export function cyclonedxXml({ attributes: root }: Element, { isScan }: Hints): 
       else if (name === 'component' && parent?.name === 'metadata') about = aboutOf(Object.fromEntries(texts))
       else if (name === 'timestamp' && parent?.name === 'metadata') time = text
       else if (name === 'rating') ratings.push({ severity: texts.get('severity'), score: texts.get('score') })
-      else if (name === 'ref' && parent?.name === 'target' && text !== undefined) affects.push(text)
+      else if (name === 'ref' && parent?.name === 'target' && text !== undefined)
+        affects.push({ ref: text, versions })
+      else if (name === 'version' && parent?.name === 'versions')
+        versions.push(versionOf(Object.fromEntries(texts)))
+      else if (name === 'target') versions = []
       else if (name === 'analysis') state = texts.get('state')
       else if (name === 'vulnerability') {
         // Before version 1.4, an extension named one component in an attribute.
-        if (attributes.ref !== undefined) affects.push(attributes.ref)
+        if (attributes.ref !== undefined) affects.push({ ref: attributes.ref, versions: [] })
         vulnerabilities.push({ id: texts.get('id'), ratings, affects, state })
         ratings = []
         affects = []
@@ -162,12 +179,17 @@ function assessmentsOf(
 ): Assessment[] {
   const [name, version] = [textAt(about, 'name'), textAt(about, 'version')]
   const product = textAt(about, 'purl') ?? (name && version ? `${name}@${version}` : name)
-  return affects.map((ref) => ({
-    names: id === undefined ? [] : [id],
-    status: state,
-    product,
-    package: ref === ownRef ? undefined : ref.replace(/^urn:cdx:[^#]*#(?=.)/, ''),
-  }))
+  return affects.flatMap(({ ref, versions }) => {
+    const place = ref === ownRef ? undefined : ref.replace(/^urn:cdx:[^#]*#(?=.)/, '')
+    const said = { names: id === undefined ? [] : [id], status: state, product, package: place }
+    if (versions.length === 0) return said
+    return versions.flatMap(({ version, status }) => {
+      // The specification's default is "affected".
+      if (version === undefined || status !== 'unaffected') return []
+      const exact = `${withoutVersion(place ?? product ?? ref)}@${version}`
+      return place === undefined ? { ...said, product: exact } : { ...said, package: exact }
+    })
+  })
 }
 
 function withFindings(
@@ -193,18 +215,19 @@ function withFindings(
       return severityOfWord(rating.severity) ?? severityOfScore(Number(rating.score ?? Number.NaN))
     })
     const severity = worstOf(severities)
-    const finding = (component: string | null): Finding => ({
+    const finding = (component: string | undefined): Finding => ({
       rule: id ?? 'unnamed',
       level: ratings[severities.indexOf(severity)]?.severity ?? severity ?? 'unknown',
       severity,
-      identity: component,
-      place: component ?? undefined,
+      identity: component === undefined ? null : withoutVersion(component),
+      place: component && withoutVersion(component),
+      version: component && packageOf(component).version,
       isSuppressed: isClosed(state),
     })
     // A reference may be a random number, which the next scan does not repeat.
     return affects.length === 0
-      ? finding(null)
-      : affects.map((ref) => finding(withoutVersion(names.get(ref) ?? ref)))
+      ? finding(undefined)
+      : affects.map(({ ref }) => finding(names.get(ref) ?? ref))
   })
   return { ...facts, ...scanFacts(tools, findings) }
 }

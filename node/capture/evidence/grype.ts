@@ -19,6 +19,7 @@ export function grypeSummary(report: JsonObject): JsonObject {
         severity: severityOfWord(level),
         identity: ['type', 'name', 'locations.0.path'].map((path) => at(match, `artifact.${path}`) ?? null),
         place: textAt(match, 'artifact.name'),
+        version: textAt(match, 'artifact.version'),
         isSuppressed,
       }
     })

@@ -40,7 +40,7 @@ function assessmentsIn(statement: JsonObject): Assessment[] {
   return listed(statement.products).flatMap((product) =>
     listed(at(product, 'subcomponents') ?? statement.subcomponents).map((part) => ({
       ...said,
-      product: idOf(product),
+      product: digestOf(product) ?? idOf(product),
       package: idOf(part),
     })),
   )
@@ -50,6 +50,11 @@ function assessmentsIn(statement: JsonObject): Assessment[] {
 function listed(value: Json | undefined): (Json | undefined)[] {
   if (!Array.isArray(value)) return [value]
   return value.length === 0 ? [undefined] : value.slice(0, IDS_MAX)
+}
+
+function digestOf(product: Json | undefined): string | undefined {
+  const hash = textAt(product, 'hashes.sha-256')
+  return hash && `sha256:${hash.toLowerCase()}`
 }
 
 /** A component without a readable id still limits its statement. */

@@ -22,6 +22,8 @@ export interface Finding {
   readonly identity: Json
   /** The package or file that has it. */
   readonly place?: string | undefined
+  /** Of the package. */
+  readonly version?: string | undefined
   /** The report says that it is accepted, false or not exploitable. */
   readonly isSuppressed?: boolean
 }
@@ -130,13 +132,21 @@ function worstIn(open: readonly Finding[]): JsonObject[] {
     name.length > NAME_CHARS_MAX ? `…${name.slice(-NAME_CHARS_MAX).toWellFormed()}` : name
   const named = new Map<string, JsonObject>()
   for (const severity of SEVERITIES)
-    for (const { rule, place, severity: own = UNRATED } of open) {
+    for (const { rule, place, version, severity: own = UNRATED } of open) {
       if (own !== severity) continue
-      const key = `${severity} ${rule} ${place}`
+      const key = `${severity} ${rule} ${place} ${version}`
       const same = named.get(key)
       if (same) named.set(key, { ...same, count: Number(same.count ?? 1) + 1 })
       else if (named.size < NAMED_MAX)
-        named.set(key, known({ rule: short(rule), in: place && short(place), severity }))
+        named.set(
+          key,
+          known({
+            rule: short(rule),
+            in: place && short(place),
+            version: version && short(version),
+            severity,
+          }),
+        )
     }
   return [...named.values()]
 }

@@ -57,6 +57,7 @@ function resultsIn(holder: JsonObject, resource: Json): Finding[] {
         severity: severityOfWord(level),
         identity: [resource, target, found.PkgName ?? null, found.PkgPath ?? null],
         place: textAt(found, 'PkgName') ?? textAt(result, 'Target'),
+        version: textAt(found, 'InstalledVersion'),
         isSuppressed,
       }
     }

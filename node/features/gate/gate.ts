@@ -2,16 +2,17 @@
 
 import type { JsonObject } from '../../../src/json.ts'
 import type { AsOf } from '../../../src/light/view-age.ts'
-import { EMERGENCY } from '../../capture/exception-facts.ts'
+import { EMERGENCY, EMERGENCY_APPROVED } from '../../capture/exception-facts.ts'
 import { known } from '../../capture/members.ts'
 import { relianceJson } from '../../history/declarations/exceptions.ts'
 import { isHeard } from '../../history/model/chain.ts'
 import type { Reason } from '../../history/model/explain.ts'
 import { type RecordedEvent, recordedEvent } from '../../history/recorded-event.ts'
 import { OperationError } from '../../platform/operation-error.ts'
+import { shellWord } from '../../platform/text.ts'
 import type { GateLog } from './gate-log.ts'
 import type { GateRules, Workload } from './gate-rules.ts'
-import { type GateOutcome, Judge, type Judged, outcomeOf } from './judge.ts'
+import { decisiveOf, type GateOutcome, Judge, type Judged, outcomeOf } from './judge.ts'
 import { signatureOf } from './provenance/signer.ts'
 import { eventOf } from './record.ts'
 import type { LoadedRules } from './rules-file.ts'
@@ -41,6 +42,7 @@ export interface Question {
 
 interface Answer {
   readonly outcome: GateOutcome
+  /** Also despite a warning, if there are enforced needs. */
   readonly isPassed: boolean
   readonly judged: readonly Judged[]
   /** The chain of the release, and what each need rests on. */
@@ -100,7 +102,15 @@ export class Gate {
     const answers: Answer[] = []
     for (const [i, question] of questions.entries()) answers.push(await this.#answer(question, asked[i]!))
     const { asOf } = this
-    const events = answers.map(({ outcome, facts }, i) => replyTo(questions[i]!, `gate.${outcome}`, facts))
+    const warnings = answers.flatMap(({ outcome, isPassed, facts }, i) =>
+      isPassed && outcome === 'warned' ? replyTo(questions[i]!, 'gate.warned', facts) : [],
+    )
+    // Before the passes, because the newest decision counts.
+    if (warnings.length > 0) await this.#log.record(await Promise.all(warnings))
+    const events = answers.map(({ judged, facts }, i) => {
+      const decisive = decisiveOf(judged)
+      return replyTo(questions[i]!, `gate.${outcomeOf(decisive)}`, { ...facts, needs: decisive.map(needOf) })
+    })
     const recorded = await this.#log.record(await Promise.all(events))
     return answers.map((answer, i) => ({
       ...answer,
@@ -122,8 +132,8 @@ export class Gate {
     })
     let asked = own
     let judged = this.#judgeNow(asked, workload)
-    const isEmergency = reason !== undefined && outcomeOf(judged) !== 'passed'
-    const emergencyRefused = isEmergency ? whyNoEmergency(this.#rules.rules, own.reporter) : undefined
+    const isEmergency = reason !== undefined && !passes(judged)
+    const emergencyRefused = isEmergency ? whyNoEmergency(this.#rules.rules, own.reporter, judged) : undefined
     if (isEmergency && emergencyRefused === undefined) {
       const { approvedBy, withinHours, maxDays } = this.#rules.rules.emergencies!
       const authors = this.#judge.authors(own, workload)
@@ -134,9 +144,8 @@ export class Gate {
       asked = { ...own, index: declared!.own.index + 1, recordedMs: declared!.own.recordedMs }
       judged = this.#judgeNow(asked, workload)
     }
-    const outcome = outcomeOf(judged)
     return {
-      ...{ outcome, isPassed: outcome === 'passed', judged },
+      ...{ outcome: outcomeOf(judged), isPassed: passes(judged), judged },
       facts: known({ ...about, needs: judged.map(needOf), emergencyRefused }),
       explain: () => this.#judge.explain(asked, workload),
       authors: () => this.#judge.authors(asked, workload),
@@ -172,12 +181,24 @@ export class Gate {
   }
 }
 
+const passes = (judged: readonly Judged[]) => outcomeOf(decisiveOf(judged)) === 'passed'
+
 function replyTo({ event }: Question, type: string, data: JsonObject): Promise<JsonObject> {
   return eventOf(type, String(event.subject), data, String(event.source))
 }
 
-function whyNoEmergency({ emergencies }: GateRules, reporter: string): string | undefined {
+export const approvalCommand = (subject: string): string =>
+  `qat log --require --type ${EMERGENCY_APPROVED} --subject ${shellWord(subject)}`
+
+function whyNoEmergency(
+  { emergencies }: GateRules,
+  reporter: string,
+  judged: readonly Judged[],
+): string | undefined {
   if (!emergencies) return 'The rules allow no emergency release, because they have no "emergencies".'
+  const [overdue] = judged.flatMap((each) => each.overdue ?? [])
+  if (overdue)
+    return `The emergency release in entry ${overdue.entry} is overdue, and cannot be declared again until ${overdue.approvedBy.join(' or ')} approves it: ${approvalCommand(overdue.subject)}`
   if (isHeard(reporter, emergencies.releasedBy)) return undefined
   return `The rules allow an emergency release by ${emergencies.releasedBy.join(', ')}, and not by ${reporter}.`
 }

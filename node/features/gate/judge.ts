@@ -24,6 +24,18 @@ export function outcomeOf(judged: readonly Judged[]): GateOutcome {
   return unmet.every(({ need }) => need.mode === 'warn') ? 'warned' : 'refused'
 }
 
+/**
+ * The needs that the decision rests on. If the enforced ones are met, it leaves out those in warning mode that fail, or that
+ * rely on something that ends. So trying a new need stops no later gate or permit, and rules that enforce nothing vouch for nothing.
+ */
+export function decisiveOf(judged: readonly Judged[]): readonly Judged[] {
+  if (outcomeOf(judged) === 'refused' || judged.every(({ need }) => need.mode === 'warn')) return judged
+  return judged.filter(
+    ({ need, against, exceptions, emergencies }) =>
+      need.mode !== 'warn' || (against ?? exceptions ?? emergencies) === undefined,
+  )
+}
+
 export interface JudgeOptions {
   /** Without it, no need with a signer is met. */
   readonly verifier?: Pick<ProvenanceVerifier, 'whyUnverified'> | undefined
@@ -106,7 +118,19 @@ export class Judge {
     return reason(asked.subject, [], parts, isRefused)
   }
 
+  /** Needs affect each other, as by whose provenance counts. Those in warning mode must not affect the enforced ones. */
   #evaluate(asked: RecordedEvent, workload: Workload): Evaluation {
+    const all = this.#evaluateTogether(asked, workload)
+    const needs = workload.needs.filter(({ mode }) => mode !== 'warn')
+    if (needs.length === 0 || needs.length === workload.needs.length) return all
+    const enforced = this.#evaluateTogether(asked, { ...workload, needs })
+    const verdicts = workload.needs.map(
+      (need, i) => enforced.verdicts[needs.indexOf(need)] ?? all.verdicts[i]!,
+    )
+    return { ...enforced, verdicts }
+  }
+
+  #evaluateTogether(asked: RecordedEvent, workload: Workload): Evaluation {
     const { groups, isAgeLimited, exceptions, emergencies } = this.#rules
     const days = daysOf(workload, this.#rules)
     const { verifier } = this.#options

@@ -1,8 +1,8 @@
 /** The statements of a VEX document as exceptions for findings. One that leaves a finding open withdraws earlier ones. */
 import type { Json } from '../../../src/json.ts'
-import { withoutVersion } from '../../capture/evidence/scan.ts'
+import { isSameVersion, packageOf } from '../../capture/evidence/packages.ts'
 import { isClosed } from '../../capture/evidence/vex.ts'
-import type { ExceptionScope, Grant } from '../../capture/exception-facts.ts'
+import { digestIn, type ExceptionScope, type Grant } from '../../capture/exception-facts.ts'
 import { objectsAt, textAt, textsAt } from '../../capture/members.ts'
 import type { ReleaseFacts } from '../../capture/release-facts.ts'
 
@@ -17,7 +17,7 @@ export function readVex(subject: string, data: Json | undefined): ReleaseFacts {
     if (!about) continue
     const reason = `VEX: ${[status, textAt(statement, 'justification')].filter(Boolean).join(', ')}`
     for (const name of textsAt(statement, 'names').slice(0, NAMES_MAX)) {
-      const finding = about.place === undefined ? name : `${name} in ${withoutVersion(about.place)}`
+      const finding = about.place === undefined ? name : `${name} in ${about.place}`
       const scope = { subject: about.subject, finding, isVex: true } as const
       if (isClosed(status)) grants.push({ ...scope, reason })
       else withdrawals.push(scope)
@@ -33,17 +33,19 @@ function aboutOf(
   place: string | undefined,
 ): { readonly subject: string; readonly place: string | undefined } | undefined {
   if (product === undefined) return { subject, place }
-  const digest = /(?:^|@)(sha256:[0-9a-f]{64})$/.exec(product)?.[1]
-  if (digest !== undefined) return { subject: digest, place }
-  const [own, named] = [partsOf(subject), partsOf(product)]
+  const digest = digestIn(product)
+  // The subject stays a part of it, so that a withdrawal can name either.
+  if (digest !== undefined)
+    return { subject: digest === digestIn(subject) ? subject : `${subject}@${digest}`, place }
+  const [own, named] = [packageOf(subject), packageOf(product)]
   // Scanners also take the vulnerable package itself for the product.
-  if (named.name !== own.name) return place === undefined ? { subject, place: product } : undefined
-  if (named.version === '' || named.version.replace(/^v/, '') === own.version.replace(/^v/, ''))
-    return { subject, place }
+  if (!endsWith(own.path, named.path) && !endsWith(named.path, own.path))
+    return place === undefined ? { subject, place: product } : undefined
+  if (named.version === undefined || isSameVersion(named.version, own.version)) return { subject, place }
   return own.version === '*' ? { subject: subject.slice(0, -1) + named.version, place } : undefined
 }
 
-function partsOf(text: string): { readonly name: string; readonly version: string } {
-  const path = withoutVersion(text)
-  return { name: path.slice(path.lastIndexOf('/') + 1).toLowerCase(), version: text.slice(path.length + 1) }
+function endsWith(path: string, end: string): boolean {
+  const plain = (text: string) => `/${text.toLowerCase().replace(/^@/, '')}`
+  return plain(path).endsWith(plain(end))
 }

@@ -1,7 +1,9 @@
 /** The state of exceptions and emergency releases at a time of the ledger, for gates, permits, alerts, reports and pages. */
 import { formatInstant } from '../../../src/json.ts'
+import { isSamePackage, isSameVersion, packageOf } from '../../capture/evidence/packages.ts'
 import { withoutVersion } from '../../capture/evidence/scan.ts'
 import {
+  digestIn,
   EMERGENCY,
   type EmergencyRelease,
   type EmergencyTerms,
@@ -57,18 +59,42 @@ export function exceptionState(
 
 export function withdraws(withdrawal: ExceptionScope, exception: ExceptionScope): boolean {
   const [taken, given] = [findingOf(withdrawal.finding), findingOf(exception.finding)]
-  const fits = (named: string | undefined, own: string | undefined) =>
-    named === undefined || own === undefined || named === own
-  // Who accepts a risk knows that the product is affected, so a VEX statement only replaces its like.
-  const isOfSubject = withdrawal.isVex
-    ? exception.isVex === true &&
-      (includes(withdrawal.subject, exception.subject) || includes(exception.subject, withdrawal.subject))
-    : withdrawal.subject === exception.subject
   return (
-    isOfSubject &&
+    isOfSubject(withdrawal, exception) &&
     (withdrawal.evidence === undefined || withdrawal.evidence === exception.evidence) &&
-    (withdrawal.finding === undefined || (taken.rule === given.rule && fits(taken.place, given.place))) &&
-    fits(withdrawal.phase, exception.phase)
+    (withdrawal.finding === undefined ||
+      (taken.rule === given.rule &&
+        (includesPlace(taken.place, given.place) || includesPlace(given.place, taken.place)))) &&
+    (withdrawal.phase === undefined || (exception.phase ?? withdrawal.phase) === withdrawal.phase)
+  )
+}
+
+function isOfSubject(withdrawal: ExceptionScope, exception: ExceptionScope): boolean {
+  // Who accepts a risk knows that the product is affected, so a VEX statement only replaces its like.
+  if (withdrawal.isVex && !exception.isVex) return false
+  const [taken, given] = [withdrawal.subject, exception.subject]
+  if (digestIn(taken) && digestIn(given)) return digestIn(taken) === digestIn(given)
+  if (!exception.isVex) return taken === given
+  // A statement may be about less than the subject that it was logged for.
+  const contains = (wide: string, narrow: string) =>
+    includes(wide, narrow) || (digestIn(narrow) !== undefined && includes(wide, withoutVersion(narrow)))
+  return contains(taken, given) || (withdrawal.isVex === true && contains(given, taken))
+}
+
+/**
+ * Whether the package or file that a grant names is this one. A grant without one is for all, as is one without a version.
+ * @param version of the package, if `place` does not have it
+ */
+export function includesPlace(
+  granted: string | undefined,
+  place: string | undefined,
+  version?: string,
+): boolean {
+  if (granted === undefined || granted === place) return true
+  const [named, found] = [packageOf(granted), packageOf(place ?? '')]
+  return (
+    isSamePackage(named, found) &&
+    (named.version === undefined || isSameVersion(named.version, version ?? found.version))
   )
 }
 

@@ -17,7 +17,7 @@ type Limits = NonNullable<Requirement['findings']>
 export const causesOf = ({ facts }: RecordedEvent): string => namesOf(facts?.causes ?? [])
 
 function namesOf(causes: readonly Cause[]): string {
-  const names = causes.map(({ name }) => name)
+  const names = [...new Set(causes.map(({ name }) => name))]
   const more = names.length > CAUSES_SHOWN ? ' and others' : ''
   return names.length === 0 ? '' : ` It names ${names.slice(0, CAUSES_SHOWN).join(', ')}${more}.`
 }
@@ -40,7 +40,7 @@ export function checkFindings(
 ): Verdict {
   const { evidence, findings } = requirement
   if (findings === undefined) return met
-  const coverOf = (name: string) => exceptions?.ofFinding(name, requirement) ?? NO_COVER
+  const coverOf = (cause: Cause) => exceptions?.ofFinding(cause, requirement) ?? NO_COVER
   const verdicts: Verdict[] = []
   for (const event of current) {
     if (event.scan) verdicts.push(...tooMany(event, findings, coverOf), ...tooManySuppressed(event, findings))
@@ -52,7 +52,7 @@ export function checkFindings(
   }
   for (const open of firstOfEach(heard, seriesOf).filter(({ isOpenFinding }) => isOpenFinding)) {
     const against = `${open.subject} is an open finding that no scan counts.`
-    const { notes, ...cover } = coverOf(open.subject)
+    const { notes, ...cover } = coverOf({ name: open.subject })
     verdicts.push(
       cover.exceptions.length > 0
         ? { ...cover, despite: against }
@@ -95,7 +95,7 @@ function tooManySuppressed(event: RecordedEvent, { suppressed: limit }: Limits):
 }
 
 /** One verdict for each exceeded limit. It also covers the worse severities that have none: `high: 0` forbids critical findings. */
-function tooMany(event: RecordedEvent, limits: Limits, coverOf: (name: string) => Cover): Verdict[] {
+function tooMany(event: RecordedEvent, limits: Limits, coverOf: (cause: Cause) => Cover): Verdict[] {
   const { severities } = event.scan!
   const pending: Severity[] = []
   return SEVERITIES.flatMap((severity): Verdict | [] => {
@@ -107,7 +107,7 @@ function tooMany(event: RecordedEvent, limits: Limits, coverOf: (name: string) =
     if (total <= limit) return []
     const named = (event.facts?.causes ?? [])
       .filter((cause) => limited.some((each) => each === cause.severity))
-      .map((cause) => ({ ...cause, ...coverOf(cause.name) }))
+      .map((cause) => ({ ...cause, ...coverOf(cause) }))
     const covered = named.filter(({ exceptions }) => exceptions.length > 0)
     const left = total - covered.reduce((sum, { count = 1 }) => sum + count, 0)
     const sentence = (count: number, causes: readonly Cause[]) =>

@@ -6,6 +6,7 @@ import {
   GRANTED,
   type Grant,
 } from '../../capture/exception-facts.ts'
+import type { Cause } from '../../capture/release-facts.ts'
 import { counted } from '../../platform/text.ts'
 import type { RecordedEvent } from '../recorded-event.ts'
 import { firstOfEach } from '../series.ts'
@@ -16,6 +17,7 @@ import {
   exceptionsIn,
   findingOf,
   includes,
+  includesPlace,
   nameOf,
   whyLapsed,
   withApproval,
@@ -51,15 +53,14 @@ export class ReleaseExceptions {
     this.#terms = terms
   }
 
-  /** @param name as a refusal names it */
-  ofFinding(name: string, { phase }: Requirement): Cover {
+  ofFinding({ name, version }: Cause, { phase }: Requirement): Cover {
     const { rule, place } = findingOf(name)
     return this.#cover((grant) => {
       const granted = findingOf(grant.finding)
       return (
         grant.finding !== undefined &&
         granted.rule === rule &&
-        isSamePlace(granted.place, place) &&
+        includesPlace(granted.place, place, version) &&
         (grant.phase ?? phase) === phase
       )
     })
@@ -87,24 +88,30 @@ export class ReleaseExceptions {
   withEmergency(verdict: Verdict): Verdict {
     const { emergencies: rules, nowMs } = this.#terms
     if (verdict.against === undefined || !rules) return verdict
-    const notes: string[] = []
-    for (const event of this.#known()) {
+    const declared = this.#known().flatMap((event) => {
       const found = emergencyIn(event, rules)
-      if (!found || !this.#isReleasedBy(event)) continue
-      const emergency: EmergencyRelease = {
-        ...found,
-        notBy: [...new Set([...found.notBy, ...this.#writers()])],
-      }
-      const why = isHeard(event.reporter, rules.releasedBy)
-        ? whyLapsed({ emergencies: [emergency] }, this.#records.exceptions, nowMs)
+      if (!found || !this.#isReleasedBy(event)) return []
+      const notBy = [...new Set([...found.notBy, ...this.#writers()])]
+      return { event, emergency: withApproval({ ...found, notBy }, this.#records.exceptions, nowMs) }
+    })
+    const isAllowed = ({ releasedBy }: EmergencyRelease) => isHeard(releasedBy, rules.releasedBy)
+    const waiting = declared
+      .map(({ emergency }) => emergency)
+      .findLast((each) => isAllowed(each) && each.approval === undefined)
+    const notes: string[] = []
+    for (const { event, emergency } of declared) {
+      // Declaring it again, as a repeated job does, must not move the deadline.
+      const emergencies = [{ ...emergency, dueMs: Math.min(emergency.dueMs, (waiting ?? emergency).dueMs) }]
+      const why = isAllowed(emergency)
+        ? whyLapsed({ emergencies }, this.#records.exceptions, nowMs)
         : `${nameOf(emergency)} is by ${event.reporter}, who may not make one`
-      if (why === undefined) {
-        const emergencies = [withApproval(emergency, this.#records.exceptions, nowMs)]
-        return { events: [event], emergencies, despite: verdict.against }
-      }
+      if (why === undefined) return { events: [event], emergencies, despite: verdict.against }
       notes.push(why)
     }
-    return withNotes(verdict, notes.slice(0, 1))
+    return {
+      ...withNotes(verdict, notes.slice(0, 1)),
+      ...(waiting && waiting.dueMs <= nowMs && { overdue: waiting }),
+    }
   }
 
   #known(): readonly RecordedEvent[] {
@@ -180,13 +187,6 @@ export class ReleaseExceptions {
     const author = [reporter, actor].find((each) => isAmong(each, this.#writers()))
     return author && `${name} is by ${author}, who is an author of the change`
   }
-}
-
-/** Scanners name a package without the type and namespace of its package URL, or join them in their own way. */
-function isSamePlace(granted: string | undefined, found: string | undefined): boolean {
-  if (granted === undefined || granted === found) return true
-  const nameIn = (text = '') => text.split(/[/:]/).at(-1)!.toLowerCase()
-  return granted.startsWith('pkg:') && nameIn(granted) === nameIn(found)
 }
 
 /** @param notes clauses that say why something does not stand in for the evidence */

@@ -1,5 +1,10 @@
 /** What gates, reports and pages ask of a release, and the answer. */
-import type { EmergencyTerms, GateException, Reliance } from '../../capture/exception-facts.ts'
+import type {
+  EmergencyRelease,
+  EmergencyTerms,
+  GateException,
+  Reliance,
+} from '../../capture/exception-facts.ts'
 import type { EvidenceItem, Group } from '../groups.ts'
 import type { RecordedEvent } from '../recorded-event.ts'
 
@@ -24,6 +29,8 @@ export interface Verdict extends Reliance {
   readonly clause?: string
   /** Why it would not be met without its own exceptions or emergency release. */
   readonly despite?: string
+  /** No emergency release counts until this one is approved. */
+  readonly overdue?: EmergencyRelease
   /** On what the answer rests, the newest first. */
   readonly events: readonly RecordedEvent[]
 }

@@ -6,7 +6,7 @@ import { relianceOf } from '../declarations/exceptions.ts'
 import { type EvidenceItem, evidenceIn } from '../groups.ts'
 import type { RecordedEvent } from '../recorded-event.ts'
 import { ReportFiles, whyOverwritten } from '../report-files.ts'
-import { filesOf, firstOfEach, inForce, seriesOf } from '../series.ts'
+import { filesOf, inForce, seriesOf } from '../series.ts'
 import { countPeople } from './approvals.ts'
 import { type Chain, isHeard } from './chain.ts'
 import { failedCommand } from './commands.ts'
@@ -105,12 +105,15 @@ function sinceEmergency(records: Records, items: readonly EvidenceItem[]): Evide
   )
 }
 
-/** Of each gate, wherever it has run. That a signature was verified does not depend on any exception. */
+/** Of each gate, wherever it has run. Different gates may have rules of the same name, which only an emergency release ignores. */
 function newestDecisions(items: readonly EvidenceItem[]): EvidenceItem[] {
-  return firstOfEach(
-    items.filter(({ type, kind }) => type === 'gate.passed' && kind !== 'verified provenance statement'),
-    ({ series = '' }) => series,
+  // That a signature was verified does not depend on any exception.
+  const passes = items.filter(
+    ({ type, kind }) => type === 'gate.passed' && kind !== 'verified provenance statement',
   )
+  const replaces = (newer: EvidenceItem, { series, rules, facts }: EvidenceItem) =>
+    newer.series === series && (newer.rules === rules || facts?.reliance?.emergencies !== undefined)
+  return passes.filter((pass, i) => !passes.slice(0, i).some((newer) => replaces(newer, pass)))
 }
 
 /** A decision does not outlive what it has relied on. */

@@ -1,15 +1,14 @@
 /** Asks a gate, and prints its decision. */
 
 import { asOfSentence } from '../../../../src/light/view-age.ts'
-import { EMERGENCY_APPROVED } from '../../../capture/exception-facts.ts'
 import { printJson, printText } from '../../../cli/output.ts'
 import { relianceOf } from '../../../history/declarations/exceptions.ts'
 import { relianceClauses, timeText } from '../../../history/model/exceptions.ts'
 import type { Reason } from '../../../history/model/explain.ts'
 import { OperationError } from '../../../platform/operation-error.ts'
-import { printable, shellWord, table } from '../../../platform/text.ts'
+import { printable, table } from '../../../platform/text.ts'
 import { readArtifact } from '../artifact.ts'
-import { askAbout, type Decision, Gate } from '../gate.ts'
+import { approvalCommand, askAbout, type Decision, Gate } from '../gate.ts'
 import { daysOf, type GateRules, type Workload, workloadOf } from '../gate-rules.ts'
 import { selectionFor } from '../gate-selection.ts'
 import type { Judged } from '../judge.ts'
@@ -101,7 +100,7 @@ function notesOf({ judged, facts }: Decision): string[] {
       approval === undefined
         ? [
             `It needs the approval of ${approvedBy.join(' or ')} by ${timeText(dueMs)}, from somebody who has neither released nor written it:`,
-            `  qat log --require --type ${EMERGENCY_APPROVED} --subject ${shellWord(subject)}`,
+            `  ${approvalCommand(subject)}`,
           ]
         : `It was approved in entry ${approval}, and passes until ${timeText(endMs)}.`,
     ),
@@ -110,11 +109,12 @@ function notesOf({ judged, facts }: Decision): string[] {
   return notes.length === 0 ? [] : [...notes.map((note) => printable(note)), '']
 }
 
-function endOf({ outcome, judged }: Decision): string {
+function endOf({ outcome, isPassed, judged }: Decision): string {
   if (outcome === 'refused') return 'It may not be released.'
-  if (outcome === 'warned') return 'The gate would refuse it, but is in warning mode.'
+  if (!isPassed) return 'The gate would refuse it, but is in warning mode.'
   const { exceptions, emergencies } = relianceOf(judged)
-  return `It may be released${emergencies ? ' as an emergency' : exceptions ? ' by exception' : ''}.`
+  const warned = outcome === 'warned' ? ', but fails a requirement in warning mode' : ''
+  return `It may be released${emergencies ? ' as an emergency' : exceptions ? ' by exception' : ''}${warned}.`
 }
 
 const SHOWN = 4
