@@ -21,9 +21,12 @@ export async function loadLedgerState(signal: AbortSignal): Promise<LedgerState>
 
 /** The filters that find its withdrawals and approvals. */
 export function updateFilters({ exceptions = [], emergencies = [] }: Reliance): EventFilter[] {
-  const subjects = chunksOf([...exceptions, ...emergencies].map(({ subject }) => subject))
+  if (exceptions.length + emergencies.length === 0) return []
+  const subjects = chunksOf(emergencies.map(({ subject }) => subject))
   return [
-    ...subjects.map((subject) => ({ type: [WITHDRAWN, EMERGENCY_APPROVED], subject })),
+    ...subjects.map((subject) => ({ type: [EMERGENCY_APPROVED], subject })),
+    // A withdrawal may spell the subject in another way than its grant.
+    { type: [WITHDRAWN] },
     // A VEX document names its products itself, whatever the subject of its event.
     ...(exceptions.some(({ isVex }) => isVex) ? [{ type: [VEX] }] : []),
   ]
