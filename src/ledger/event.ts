@@ -8,6 +8,7 @@ import { FormatError, RefusedError } from '../errors.ts'
 import { sameJson } from '../exact-json.ts'
 import { array, isObject, isText, type Json, type JsonObject, object, parseJson, text } from '../json.ts'
 import { ATTRIBUTE_BYTES_MAX, BATCH_EVENTS_MAX, ENTRY_BYTES_MAX } from '../limits.ts'
+import { withSharedSummary } from './file-repeats.ts'
 import { asGiven, filledIn } from './filled-in.ts'
 import { isJsonType, isMediaType } from './media-type.ts'
 import { PAYLOAD_TYPES, tooLarge, WITH_EVENTS } from './payload-types.ts'
@@ -111,7 +112,7 @@ export function withoutUnset(event: JsonObject): JsonObject {
  */
 export function repeats(event: JsonObject, recorded: JsonObject): boolean {
   if (hasOtherValues(event, recorded)) return false
-  const [a, b] = [event, recorded].map((each) =>
+  const [a, b] = [withSharedSummary(event, recorded), withSharedSummary(recorded, event)].map((each) =>
     withoutCiphertexts(withoutRawRecord(withoutUnset(asGiven(each)))),
   ) as [JsonObject, JsonObject]
   if (a.time !== undefined && b.time !== undefined) return sameJson(a, b)
