@@ -1,5 +1,7 @@
 /** The questions about ways around the gate, and about what the ledger was not told. */
 import assert from 'node:assert/strict'
+import { CONTROL_MAPS } from '../../../node/features/reports/controls/control-maps.ts'
+import { isCounted } from '../../../node/features/reports/populations/population.ts'
 import type { Answer } from '../../../node/features/reports/questions/answer.ts'
 import { readSourceTimes } from '../../../node/features/reports/source-times.ts'
 import { ALERT_RULES_TYPE } from '../../../node/history/model/silences.ts'
@@ -11,7 +13,8 @@ const COMMIT = 'c'.repeat(40)
 const at = (hours: number) => formatInstant(FROM + hours * HOUR)
 const answer = (kind: string, ...happened: Happened[]) => ask({ ask: kind }, periodOf(...happened))
 const finding = ({ found, short }: Answer) => `${found}: ${short}`
-const column = ({ population }: Answer, name: string) => population.items.map(({ cells }) => cells?.[name])
+const column = ({ population }: Answer, name: string) =>
+  population.items.filter(isCounted).map(({ cells }) => cells?.[name])
 
 describe('gate exceptions in a report', () => {
   const terms = { evidence: 'successful test', reason: 'flaky' }
@@ -51,6 +54,23 @@ describe('gate exceptions in a report', () => {
     ])
   })
 
+  it('include the releases that only warning mode has let through', () => {
+    const found = answer('exceptions', [1, 'gate.warned', { subject: 'web@7' }])
+    assert.match(finding(found), /^exceptions: .*warning mode: web@7$/)
+    assert.deepEqual(
+      found.population.items.map(({ result }) => result),
+      ['exception'],
+    )
+  })
+
+  it('are asked about together with the other ways around the gate', () => {
+    for (const [name, { controls }] of Object.entries(CONTROL_MAPS)) {
+      const asked = new Set(controls.flatMap(({ questions }) => questions.map((each) => each.ask)))
+      for (const kind of ['emergencies', 'running', 'unreported'])
+        assert.equal(asked.has(kind), asked.has('exceptions'), `${name}: ${kind}`)
+    }
+  })
+
   it('annotate a failed item of that release and evidence, and do not hide it', () => {
     const deployed = (hours: number, subject: string): Happened => [hours, 'deploy', { subject }]
     const period = periodOf(
@@ -86,6 +106,10 @@ describe('emergency releases in a report', () => {
       [[released(239)], 'gap'],
       [[released(1)], 'exceptions'],
       [[released(-1)], 'exceptions'],
+      [[released(-2_000)], 'exceptions'],
+      [[released(-99), approved(5)], 'exceptions'],
+      [[released(-99), approved(-5)], 'evidence'],
+      [[[-99, 'gate.emergency']], 'evidence'],
       [[released(1), approved(26)], 'exceptions'],
       [[released(1), approved(2, 'oncall')], 'exceptions'],
       [[[1, 'gate.emergency']], 'exceptions'],
@@ -125,8 +149,20 @@ describe('what ran, in a report', () => {
     assert.equal(running([-5, { results }], [-4, {}, 'other'], [1, {}, 'other']), named)
     assert.equal(
       running([-5, { results }], [-4], [1, { ignored: ['kube-system/*'] }]),
-      'evidence: no image without a pass in 1 snapshot of production; not judged: kube-system/*',
+      'evidence: no image without a pass in 1 snapshot of production; up to 9 d 23 h without one; not judged: kube-system/*',
     )
+  })
+
+  it('names an image that ran by a gate exception, which no decision need cite', () => {
+    const excepted = { results: [{ ...results[0], verdict: 'excepted' }] }
+    assert.match(running([1, excepted], [2, excepted]), /1 image by a gate exception.*: shop\/rogue/)
+  })
+
+  it('is a gap if the snapshots of one environment have stopped', () => {
+    const data = { asked: 0, part: 1, parts: 1, running: 3, results: [] }
+    const taken = (hours: number, subject: string): Happened => [hours, 'snapshot.taken', { subject, data }]
+    const found = answer('running', [-9, 'noise'], taken(-1, 'production'), taken(1, 'staging'))
+    assert.match(finding(found), /^gap: .*no snapshot of production/)
   })
 })
 
@@ -146,16 +182,28 @@ describe('unreported commits in a report', () => {
   it('need a comparison, and count whatever date they claim', () => {
     const cases: [Happened[], RegExp][] = [
       [[NOISE], /^gap/],
-      [[compared(0)], /^evidence: no unreported commit in 1 comparison of acme\/web:main$/],
+      [
+        [compared(0)],
+        /^evidence: no unreported commit in 1 comparison of acme\/web:main; the last 9 d 19 h not compared$/,
+      ],
       [[found(1, -9_000), compared(1)], /^exceptions: 1 unreported commit: c+$/],
       [[compared(0), found(250, 239)], /^exceptions/],
       [[compared(0), found(250, 245)], /^evidence/],
-      [[found(1, 1), compared(0, [COMMIT])], /^evidence.*1 commit reported late/],
-      [[found(-1, -1), compared(1)], /^evidence: no new .*1 found before the period/],
+      [[found(1, 1), compared(0, [COMMIT])], /^evidence.*1 commit reported late: c+/],
+      [[found(-1, -1), compared(1)], /^evidence: no new .*1 found before the period: c+/],
+      [[found(1, 1), compared(0, [COMMIT]), compared(1)], /^exceptions.*that no entry names/],
       [[compared(2)], /^exceptions.*that no entry names/],
     ]
     for (const [happened, expected] of cases)
       assert.match(finding(answer('unreported', ...happened)), expected)
+  })
+
+  it('gain no harmless items after the period, which could crowd others out of a sample', () => {
+    const [, ...resolved] = compared(0, [COMMIT])
+    assert.equal(
+      answer('unreported', compared(0), found(250, 1), [251, ...resolved]).population.items.length,
+      1,
+    )
   })
 })
 
@@ -179,6 +227,11 @@ describe('required sources in a report', () => {
       ['6 d 6 h', 'at least 5 d 20 h'],
     )
     assert.deepEqual(column(found, 'duration_seconds'), [150 * 3_600, 140 * 3_600])
+  })
+
+  it('say so if they were required for only a part of the period', async () => {
+    assert.match((await silences(declared(238), 239)).short, /1 required for only part of the period/)
+    assert.doesNotMatch((await silences(declared(-1), 100, 200)).short, /part/)
   })
 
   it('give evidence only if they were declared by admins, and have reported', async () => {

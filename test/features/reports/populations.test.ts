@@ -5,6 +5,7 @@ import { mkdir, writeFile } from 'node:fs/promises'
 import { allFiles, populationFiles } from '../../../node/features/reports/page/population-files.ts'
 import { sampleCommand } from '../../../node/features/reports/populations/sample.ts'
 import { whyBadSeed } from '../../../node/features/reports/populations/sampling.ts'
+import type { JsonObject } from '../../../src/json.ts'
 import { scratch } from '../../cli/run-qat.ts'
 import { ask, type Happened, periodOf, rowsIn } from './period.ts'
 
@@ -67,6 +68,23 @@ describe('the population of a question', () => {
         .join(''),
     )
     assert.equal(sample!.items, 12)
+  })
+
+  it('has a row for each event that is no item, so that it can be compared with the proved list', () => {
+    const cases: [JsonObject, ...Happened[]][] = [
+      [TESTED, [1, 'deploy', { data: { outcome: 'skipped' } }]],
+      [{ ask: 'exceptions' }, [1, 'exception.granted'], [2, 'exception.withdrawn']],
+      [{ ask: 'emergencies' }, [1, 'emergency.approved']],
+      [{ ask: 'running' }, [1, 'snapshot.taken']],
+      [{ ask: 'unreported' }, [1, 'reconciliation.unreported'], [2, 'reconciliation.finished']],
+    ]
+    for (const [question, ...happened] of cases) {
+      const { files } = filesOf(ask(question, periodOf(...happened, [3, 'noise'], [300, happened[0]![1]])))
+      assert.deepEqual(
+        rowsIn(files[0]!.bytes).map(({ type, result }) => [type, result]),
+        happened.map(([, type]) => [type, 'not counted']),
+      )
+    }
   })
 
   it('names the events of one entry apart', () => {

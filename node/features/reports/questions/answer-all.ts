@@ -8,6 +8,7 @@ import { type Answer, Asked } from './answer.ts'
 import { each } from './each.ts'
 import { emergencies } from './emergencies.ts'
 import { gateExceptions } from './gate-exceptions.ts'
+import { withLeftOut } from './left-out.ts'
 import { list } from './list.ts'
 import { log } from './log.ts'
 import { regular } from './regular.ts'
@@ -43,6 +44,7 @@ export function answerAll(
       return {
         question: question.text,
         ...given,
+        population: withLeftOut(given.population, question, asked),
         ...(sampling && { sample: drawSample(given.population, sampling) }),
       }
     }),

@@ -16,14 +16,18 @@ const COLUMNS = ['released_because', 'due', 'state', 'approved', 'approved_by', 
 const HEAD = ['Recorded (UTC)', 'Subject', 'Released by', 'Reason', 'Approval', 'Entry']
 const RESULTS = { overdue: 'exception', pending: 'not yet due', approved: 'no exception' } as const
 
-export function emergencies({ period, history }: Asked): Answer {
+export function emergencies(asked: Asked): Answer {
+  const { period, history } = asked
   const approvals = history.filter(({ type }) => type === EMERGENCY_APPROVED)
   const all = history.flatMap((event): Released[] => {
     const emergency = emergencyIn(event)
-    // One that was not yet due in the previous report belongs to this one, too.
-    if (!emergency || event.recordedMs >= period.toMs || emergency.dueMs < period.fromMs) return []
+    if (!emergency || event.recordedMs >= period.toMs) return []
+    const found = emergencyState(emergency, approvals, newestMs(period))
+    // One that nobody may approve would otherwise stay in every report.
+    const settledMs = emergency.approvedBy.length === 0 ? 0 : (found.approval?.recordedMs ?? Infinity)
+    if (Math.max(emergency.dueMs, settledMs) < period.fromMs) return []
     const { approval: _, ...terms } = emergency
-    return [{ event, ...terms, ...emergencyState(emergency, approvals, newestMs(period)) }]
+    return [{ event, ...terms, ...found }]
   })
   if (all.length === 0 && period.log.entries === 0) return NOTHING_RECORDED
   const { overdue = [], pending = [], approved = [] } = Object.groupBy(all, ({ state }) => state)
@@ -51,7 +55,7 @@ export function emergencies({ period, history }: Asked): Answer {
     found:
       overdue.length > 0 ? 'exceptions' : pending.length > 0 && approved.length === 0 ? 'gap' : 'evidence',
     short,
-    text: `In this period, the ledger has ${short}.${all.length > 0 ? terms : ''}`,
+    text: `In this period, the ledger has ${short}.${all.length > 0 ? terms : ''}${asked.prunedNote('release')}`,
     plots: [],
     tables: rows.length > 0 ? [tableOf('Emergency releases', HEAD, rows)] : [],
     cited: items.flatMap(eventsOf),

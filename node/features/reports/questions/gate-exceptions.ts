@@ -4,7 +4,7 @@ import { type ExceptionState, exceptionState, exceptionsIn } from '../../../hist
 import type { RecordedEvent } from '../../../history/recorded-event.ts'
 import { counted } from '../../../platform/text.ts'
 import { type Item, timeCell } from '../populations/population.ts'
-import { type Answer, type Asked, NOTHING_RECORDED, someOf, tableOf } from './answer.ts'
+import { type Answer, type Asked, NOTHING_RECORDED, someOf, type Table, tableOf } from './answer.ts'
 import { ADMITTING, WARNED } from './reliance.ts'
 import { minuteOf } from './times.ts'
 
@@ -32,24 +32,21 @@ const HEAD = ['Subject', 'Covers', 'Granted by', 'Reason', 'State (UTC)', 'Used 
 
 export function gateExceptions(asked: Asked): Answer {
   const { events, fromMs, log } = asked.period
-  const during = events.filter((event) => asked.isDuring(event))
-  const decisions = during.filter(({ type }) => ADMITTING.includes(type))
+  const decisions = events.filter((event) => asked.isDuring(event) && ADMITTING.includes(event.type))
   const withdrawals = asked.history.filter(({ facts }) => facts?.withdrawals)
   const all = grantedIn(asked, decisions)
     .map((each) => ({ ...each, ...exceptionState(each.exception, withdrawals, asked.endMs - 1) }))
     .filter(({ event, endMs, uses }) => endMs > fromMs || uses.length > 0 || asked.isDuring(event))
   if (all.length === 0 && log.entries === 0) return NOTHING_RECORDED
-  const malformed = during
-    .filter(({ type, facts }) => type === GRANTED && !facts?.grants)
-    .map((of): Item => ({ of, result: 'not counted', reason: 'it is malformed, and grants nothing' }))
   const used = all.filter(({ uses }) => uses.length > 0)
-  const warned = decisions.filter(({ type }) => type === WARNED).length
+  const warned = decisions.filter(({ type }) => type === WARNED)
   const short = [
     all.length === 0
       ? 'no gate exception'
       : `${counted(all.length, 'gate exception')}, ${used.length || 'none'} used`,
     decisions.length === 0 && 'no release passed a gate',
-    warned > 0 && `${counted(warned, 'refusal')} not enforced in warning mode`,
+    warned.length > 0 &&
+      `${counted(warned.length, 'refusal')} not enforced in warning mode: ${someOf(warned.map(({ subject }) => subject))}`,
   ]
     .filter(Boolean)
     .join('; ')
@@ -68,16 +65,35 @@ export function gateExceptions(asked: Asked): Answer {
     someOf(uses.map(({ subject }) => subject)) || 'not used',
     event,
   ])
-  const items = all.map(itemOf)
+  const items = [
+    ...all.map(itemOf),
+    ...warned.map(
+      (of): Item => ({
+        of,
+        result: 'exception',
+        reason: 'the gate would have refused it, but its rules only warn',
+      }),
+    ),
+  ]
   return {
-    found: used.length > 0 ? 'exceptions' : 'evidence',
+    found: used.length > 0 || warned.length > 0 ? 'exceptions' : 'evidence',
     short,
     text: `In this period, the ledger has ${short}.${notes.filter(Boolean).join('')}`,
     plots: [],
-    tables: rows.length > 0 ? [tableOf('Gate exceptions', HEAD, rows)] : [],
-    cited: [...all.map(({ event }) => event), ...items.flatMap(({ related = [] }) => related)],
-    population: { columns: COLUMNS, items: [...items, ...malformed], types: [GRANTED, WITHDRAWN] },
+    tables: [tableOf('Gate exceptions', HEAD, rows), warnings(warned)].filter(
+      (table) => table.rows.length > 0,
+    ),
+    cited: [...all.map(({ event }) => event), ...items.flatMap(({ related = [] }) => related), ...warned],
+    population: { columns: COLUMNS, items, types: [GRANTED, WITHDRAWN] },
   }
+}
+
+function warnings(warned: readonly RecordedEvent[]): Table {
+  const rows = [...Map.groupBy(warned, ({ subject }) => subject)].map(([subject, all]) => {
+    const last = all.at(-1)!
+    return [subject, all.length.toLocaleString('en'), minuteOf(last.recordedMs), last]
+  })
+  return tableOf('Not enforced in warning mode', ['Subject', 'Count', 'Last (UTC)', 'Last entry'], rows)
 }
 
 /** All grants until the end of the period. A VEX statement has no end of its own, so only a decision makes it an exception. */

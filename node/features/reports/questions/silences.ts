@@ -38,13 +38,22 @@ export function silences(asked: Asked, reported: readonly SourceTimes[]): Answer
   const all = sources
     .flatMap(({ obligation, silences }) => silences.map((silence) => ({ ...silence, obligation })))
     .sort((a, b) => lengthOf(b) - lengthOf(a))
-  const total = counted(new Set(sources.map(({ obligation }) => obligation.name)).size, 'required source')
+  const total = counted(namesIn(sources), 'required source')
   const waiting = sources.filter(isWaiting).length
   const [longest] = all
   const finding = longest
     ? `${counted(all.length, 'silence')} over the limit; the longest: ${longest.obligation.name}, ${durationOf(longest)}`
     : `no silence over the limit for ${total}`
-  const short = `${finding}${waiting > 0 ? `; ${waiting} without an event, but not yet due` : ''}`
+  const partial = namesIn(
+    sources.filter(({ fromMs, toMs }) => fromMs > asked.period.fromMs || toMs < asked.endMs),
+  )
+  const short = [
+    finding,
+    partial > 0 && `${partial} required for only part of the period`,
+    waiting > 0 && `${waiting} without an event, but not yet due`,
+  ]
+    .filter(Boolean)
+    .join('; ')
   const rows = all.map((each) => [
     each.obligation.name,
     minuteOf(each.fromMs),
@@ -95,6 +104,8 @@ function requiredIn({ period, endMs }: Asked, reported: readonly SourceTimes[]):
     .filter(({ fromMs, toMs }) => fromMs < toMs)
 }
 
+const namesIn = (sources: readonly Required[]): number =>
+  new Set(sources.map(({ obligation }) => obligation.name)).size
 const isWaiting = ({ lastMs, silences }: Required): boolean => lastMs === undefined && silences.length === 0
 const lengthOf = ({ fromMs, toMs }: Silence): number => toMs - fromMs
 

@@ -10,7 +10,7 @@ import {
 import { counted } from '../../../platform/text.ts'
 import { type Item, timeCell } from '../populations/population.ts'
 import { type Answer, type Asked, gapOf, reportersOf, someOf, type Table, tableOf } from './answer.ts'
-import { minuteOf } from './times.ts'
+import { minuteOf, spanOf } from './times.ts'
 
 export const UNREPORTED_TYPES = [RECONCILIATION.unreported, RECONCILIATION.finished]
 const COLUMNS = ['repository', 'branch', 'commit', 'committed', 'compared_since', 'commits_compared']
@@ -23,12 +23,13 @@ export function unreported(asked: Asked): Answer {
   const known = unreportedCommits(asked.history)
   // A commit's own date can add it to an earlier period, but never removes it from the one in which it was found.
   const commits = known.filter(
-    ({ event, committedMs = toMs }) =>
-      asked.isDuring(event) || (event.recordedMs >= toMs && committedMs >= fromMs && committedMs < toMs),
+    ({ event, resolvedBy, committedMs = toMs }) =>
+      asked.isDuring(event) ||
+      (!resolvedBy && event.recordedMs >= toMs && committedMs >= fromMs && committedMs < toMs),
   )
-  const open = commits.filter(({ resolvedBy }) => !resolvedBy)
+  const { open = [], late = [] } = Object.groupBy(commits, ({ resolvedBy }) => (resolvedBy ? 'late' : 'open'))
   const byBranch = Map.groupBy(known, branchOf)
-  const compared = comparisons.map((each) => comparisonItem(each, byBranch.get(branchOf(each))?.length ?? 0))
+  const compared = comparisons.map((each) => comparisonItem(each, byBranch.get(branchOf(each)) ?? []))
   const population = {
     columns: COLUMNS,
     items: [...commits.map(commitItem), ...compared],
@@ -40,16 +41,16 @@ export function unreported(asked: Asked): Answer {
     return { ...gapOf('no comparison recorded', text), lacks: RECONCILIATION.finished, population }
   }
   const unnamed = compared.filter(({ result }) => result === 'exception').length
-  const older = known.filter(({ event, resolvedBy }) => !resolvedBy && event.recordedMs < fromMs).length
+  const older = known.filter(({ event, resolvedBy }) => !resolvedBy && event.recordedMs < fromMs)
+  const lastTimes = new Map(comparisons.map((each) => [branchOf(each), each.event.recordedMs]))
   const isClean = open.length === 0 && unnamed === 0
   const short = [
     isClean &&
-      `no ${older > 0 ? 'new ' : ''}unreported commit in ${counted(comparisons.length, 'comparison')} of ${someOf(comparisons.map(branchOf))}`,
-    open.length > 0 &&
-      `${counted(open.length, 'unreported commit')}: ${someOf(open.map(({ commit }) => shortOf(commit)))}`,
+      `no ${older.length > 0 ? 'new ' : ''}unreported commit in ${counted(comparisons.length, 'comparison')} of ${someOf(comparisons.map(branchOf))}; the last ${spanOf(asked.endMs - Math.min(...lastTimes.values()))} not compared`,
+    open.length > 0 && `${counted(open.length, 'unreported commit')}: ${namesOf(open)}`,
     unnamed > 0 && `${counted(unnamed, 'comparison')} with unreported commits that no entry names`,
-    commits.length > open.length && `${counted(commits.length - open.length, 'commit')} reported late`,
-    older > 0 && `${older} found before the period`,
+    late.length > 0 && `${counted(late.length, 'commit')} reported late: ${namesOf(late)}`,
+    older.length > 0 && `${older.length} found before the period: ${namesOf(older)}`,
   ]
     .filter(Boolean)
     .join('; ')
@@ -70,6 +71,8 @@ export function unreported(asked: Asked): Answer {
   }
 }
 
+const namesOf = (commits: readonly UnreportedCommit[]): string =>
+  someOf(commits.map(({ commit }) => shortOf(commit)))
 const branchOf = ({ repository, branch }: Comparison | UnreportedCommit): string => `${repository}:${branch}`
 
 function exceptions(commits: readonly UnreportedCommit[]): Table {
@@ -109,22 +112,23 @@ function commitItem({ event, repository, branch, commit, committedMs, resolvedBy
     ? {
         ...item,
         result: 'no exception',
-        reason: 'its push or merge was reported late',
+        reason: `its push or merge was reported late, according to ${resolvedBy.reporter}`,
         related: [resolvedBy],
       }
     : { ...item, result: 'exception', reason: 'no recorded push or merge has this commit' }
 }
 
-/** @param named how many unreported commits of its branch have an entry */
+/** @param known the unreported commits of its branch that have an entry */
 function comparisonItem(
   { event, repository, branch, since, tip, commits, unreported }: Comparison,
-  named: number,
+  known: readonly UnreportedCommit[],
 ): Item {
   const item = {
     of: event,
     cells: { repository, branch, commit: tip, compared_since: since, commits_compared: commits },
   }
   if (unreported === 0) return { ...item, result: 'no exception' }
+  const named = known.filter(({ resolvedBy }) => !resolvedBy || resolvedBy.index > event.index).length
   const found = `it has found ${counted(unreported, 'unreported commit')}`
   return unreported > named
     ? { ...item, result: 'exception', reason: `${found}, and entries name only ${named}` }
