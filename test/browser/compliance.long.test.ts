@@ -88,9 +88,9 @@ describe('the Compliance page', function () {
     for (const [name, text] of Object.entries(files))
       assert.ok(timeless(text) === timeless(await readFile(path('cli', name), 'utf8')), name)
     const words = { evidence: 'Evidence', exceptions: 'Exceptions', gap: 'No evidence' }
-    const results = (made.json()[0]!.answers as { found: keyof typeof words }[]).map(
-      ({ found }) => words[found],
-    )
+    const results = (made.json()[0]!.answers as { control: string; found: keyof typeof words }[])
+      .sort((a, b) => a.control.localeCompare(b.control))
+      .map(({ found }) => words[found])
     assert.deepEqual(await page.locator('.control .pill').allInnerTexts(), results)
     assert.deepEqual(new Set(results), new Set(Object.values(words)))
     await assertUsable(page)

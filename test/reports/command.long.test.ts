@@ -43,6 +43,39 @@ describe('qat report', function () {
     assert.equal(code, 0, stdout)
   })
 
+  it('keeps the answers of release 99b9ae3e at their positions in JSON, also with exported controls', async () => {
+    await writeFile(path('pci.json'), (await qat(['report', 'controls', 'pci-dss'])).stdout)
+    const made = await report(
+      '--controls',
+      path('pci.json'),
+      '--tiles',
+      path('copy'),
+      '--out',
+      path('pci'),
+      '--json',
+    )
+    const released = [
+      '6.2.3 and 6.2.3.1',
+      '6.5.1',
+      '6.5.1',
+      '10.2.1.1',
+      '10.2.1.2',
+      '10.2.1.4',
+      '10.2.1.5',
+      '10.2.1.5',
+      '10.3',
+      '10.4.1',
+      '10.4.1',
+    ]
+    assert.deepEqual(
+      made
+        .json()[0]!
+        .answers.slice(0, released.length)
+        .map(({ control }) => control),
+      released,
+    )
+  })
+
   it('has no evidence for a period that an old copy does not cover, in text and in JSON', async () => {
     const args = [
       '--framework',

@@ -246,8 +246,10 @@ function summaryOf({ state, controls, unclassified, period, gaps, populations, s
   const until = gaps.untilMs !== undefined && { provedUntil: formatInstant(gaps.untilMs) }
   const untilMs = coveredUntil(period)
   const covered = untilMs !== undefined && { coveredUntil: formatInstant(untilMs) }
-  const answers = controls.flatMap(({ number, answers }) =>
-    answers.map((answer) => {
+  const answers = controls
+    .flatMap(({ number, answers }) => answers.map((answer) => ({ number, answer })))
+    .sort((a, b) => a.answer.jsonOrder - b.answer.jsonOrder)
+    .map(({ number, answer }) => {
       const { question, found, text, lacks, population } = answer
       const { sample, ...all } = populations.get(answer)!
       return {
@@ -256,8 +258,7 @@ function summaryOf({ state, controls, unclassified, period, gaps, populations, s
         population: { ...withPaths(all), ...(gaps.listed?.has(population) && { listed: true, ...until }) },
         ...(sample && { sample: { ...withPaths(sample), seed: sampling!.seed } }),
       }
-    }),
-  )
+    })
   const pruned = period.prunedToMs !== undefined && { prunedBefore: formatInstant(period.prunedToMs) }
   const { ledger, size, root } = state
   const notes = { coverage: uncoveredPart(period), incomplete: whyIncomplete(period) }

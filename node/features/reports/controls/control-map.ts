@@ -12,8 +12,14 @@ import { checkSchema, fieldName } from '../../../platform/check-schema.ts'
 
 const Text = Type.String({ minLength: 1, maxLength: 2_000 })
 
+const SHARED = {
+  text: Text,
+  /** `--json` sorts the answers by it, 0 by default. A new question gets a higher one than all released ones, so that none moves. */
+  jsonOrder: Type.Optional(Type.Integer()),
+}
+
 const withoutFields = <Kind extends string>(ask: Kind) =>
-  Type.Object({ ask: Type.Literal(ask), text: Text }, { additionalProperties: false })
+  Type.Object({ ask: Type.Literal(ask), ...SHARED }, { additionalProperties: false })
 
 /** The kinds of questions, by `ask`. Each has a file in questions/. */
 const QUESTIONS = {
@@ -21,7 +27,7 @@ const QUESTIONS = {
   list: Type.Object(
     {
       ask: Type.Literal('list'),
-      text: Text,
+      ...SHARED,
       events: Text,
       by: Type.Enum(['actor', 'reporter', 'source', 'subject', 'type']),
     },
@@ -31,7 +37,7 @@ const QUESTIONS = {
   each: Type.Object(
     {
       ask: Type.Literal('each'),
-      text: Text,
+      ...SHARED,
       events: Text,
       needs: Text,
       link: Type.Enum(['change', 'artifact', 'alert', 'subject']),
@@ -50,7 +56,7 @@ const QUESTIONS = {
   regular: Type.Object(
     {
       ask: Type.Literal('regular'),
-      text: Text,
+      ...SHARED,
       events: Text,
       /** Calendar days (UTC). */
       everyDays: Type.Integer({ minimum: 1 }),

@@ -18,6 +18,7 @@ import { unreported } from './unreported.ts'
 
 export interface AnsweredQuestion extends Answer {
   readonly question: string
+  readonly jsonOrder: number
   readonly sample?: readonly SampledItem[]
 }
 
@@ -43,6 +44,7 @@ export function answerAll(
       const given = answer(question, asked, sources)
       return {
         question: question.text,
+        jsonOrder: question.jsonOrder ?? 0,
         ...given,
         population: withLeftOut(given.population, question, asked),
         ...(sampling && { sample: drawSample(given.population, sampling) }),
