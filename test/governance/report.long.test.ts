@@ -48,7 +48,9 @@ describe('a report on gate exceptions and reconciliation', function () {
   const rows = async (name: string, out = 'next') =>
     rowsIn(await readFile(path(out, 'populations', `${name}.csv`)))
   const cells = async (name: string, ...columns: string[]) =>
-    (await rows(name)).map((row) => columns.map((column) => row[column]).join(' | '))
+    (await rows(name))
+      .filter(({ result }) => result !== 'not counted')
+      .map((row) => columns.map((column) => row[column]).join(' | '))
   const submit = (fields) => cluster.call('alpha', 'event.submit', { event: event(fields), wait: 'final' })
   const git = (line: string) =>
     execFileSync('git', `-c user.name=Test -c user.email=test@example.com ${line}`.split(' '), {
@@ -157,6 +159,7 @@ describe('a report on gate exceptions and reconciliation', function () {
   it('has the entries of a population in the verified list of its evidence', async () => {
     const verdict = await run('audit', 'verify next/evidence.html')
     assert.match(verdict, /exception\.granted\S*: 2 entries/)
+    assert.match(verdict, /gate\.warned\S*: (?:0|no) entr/)
     assert.match(verdict, /gate\.emergency\S*: 2 entries/)
   })
 

@@ -154,8 +154,17 @@ describe('what ran, in a report', () => {
   })
 
   it('names an image that ran by a gate exception, which no decision need cite', () => {
-    const excepted = { results: [{ ...results[0], verdict: 'excepted' }] }
-    assert.match(running([1, excepted], [2, excepted]), /1 image by a gate exception.*: shop\/rogue/)
+    const data = {
+      asked: 0,
+      part: 1,
+      parts: 1,
+      running: 1,
+      results: [{ ...results[0], verdict: 'excepted' }],
+    }
+    assert.match(
+      answer('running', NOISE, [1, 'snapshot.taken', { data }]).text,
+      /1 image ran by a gate exception.*: shop\/rogue/,
+    )
   })
 
   it('is a gap if the snapshots of one environment have stopped', () => {
@@ -196,6 +205,15 @@ describe('unreported commits in a report', () => {
     ]
     for (const [happened, expected] of cases)
       assert.match(finding(answer('unreported', ...happened)), expected)
+  })
+
+  it('are a gap if the comparisons of one branch have stopped', () => {
+    const [, type, { data }] = compared(0)
+    const earlier: Happened = [-1, type, { data: { ...data, repository: 'acme/api' } }]
+    assert.match(
+      finding(answer('unreported', earlier, compared(0))),
+      /^gap: .*no comparison of acme\/api:main/,
+    )
   })
 
   it('gain no harmless items after the period, which could crowd others out of a sample', () => {

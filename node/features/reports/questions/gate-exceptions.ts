@@ -84,7 +84,7 @@ export function gateExceptions(asked: Asked): Answer {
       (table) => table.rows.length > 0,
     ),
     cited: [...all.map(({ event }) => event), ...items.flatMap(({ related = [] }) => related), ...warned],
-    population: { columns: COLUMNS, items, types: [GRANTED, WITHDRAWN] },
+    population: { columns: COLUMNS, items, types: [GRANTED, WITHDRAWN, WARNED] },
   }
 }
 

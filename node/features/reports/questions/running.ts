@@ -62,14 +62,16 @@ export function running(asked: Asked): Answer {
       : `no image without a pass in ${counted(whole.length, 'snapshot')} of ${someOf(whole.map((each) => each.environment))}; up to ${spanOf(Math.max(...pauses))} without one`
   const short = [
     finding,
-    excepted.length > 0 &&
-      `${counted(excepted.length, 'image')} by a gate exception or as an emergency release: ${someOf(excepted.map(({ image }) => image.name))}`,
     stopped.length > 0 && `no snapshot of ${someOf(stopped)}`,
     partial > 0 && counted(partial, 'incomplete snapshot'),
     ignored.length > 0 && `not judged: ${someOf(ignored)}`,
   ]
     .filter(Boolean)
     .join('; ')
+  const relied =
+    excepted.length > 0
+      ? `${counted(excepted.length, 'image')} ran by a gate exception or as an emergency release: ${someOf(excepted.map(({ image }) => image.name))}. `
+      : ''
   const cited = [
     ...images.flatMap(({ first, ended }) => (ended ? [first, ended] : [first])),
     ...excepted.map(({ event }) => event),
@@ -78,7 +80,7 @@ export function running(asked: Asked): Answer {
   return {
     found: distinct > 0 || partial > 0 ? 'exceptions' : stopped.length > 0 ? 'gap' : 'evidence',
     short,
-    text: `The ledger shows ${short}. What ran only between two snapshots, or in another environment, is not known. ${reportersOf(snapshots.length > 0 ? snapshots.map(eventOf) : cited)}`,
+    text: `The ledger shows ${short}. ${relied}What ran only between two snapshots, or in another environment, is not known. ${reportersOf(snapshots.length > 0 ? snapshots.map(eventOf) : cited)}`,
     plots: [],
     tables: [exceptions(images), environments(series, asked)].filter(({ rows }) => rows.length > 0),
     cited,

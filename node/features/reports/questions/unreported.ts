@@ -17,9 +17,10 @@ const COLUMNS = ['repository', 'branch', 'commit', 'committed', 'compared_since'
 
 export function unreported(asked: Asked): Answer {
   const { events, fromMs, toMs } = asked.period
-  const comparisons = events
-    .filter((event) => asked.isDuring(event))
+  const recent = events
+    .filter(({ recordedMs }) => recordedMs < toMs)
     .flatMap((event) => readComparison(event) ?? [])
+  const comparisons = recent.filter(({ event }) => asked.isDuring(event))
   const known = unreportedCommits(asked.history)
   // A commit's own date can add it to an earlier period, but never removes it from the one in which it was found.
   const commits = known.filter(
@@ -43,12 +44,14 @@ export function unreported(asked: Asked): Answer {
   const unnamed = compared.filter(({ result }) => result === 'exception').length
   const older = known.filter(({ event, resolvedBy }) => !resolvedBy && event.recordedMs < fromMs)
   const lastTimes = new Map(comparisons.map((each) => [branchOf(each), each.event.recordedMs]))
+  const stopped = recent.map(branchOf).filter((branch) => !lastTimes.has(branch))
   const isClean = open.length === 0 && unnamed === 0
   const short = [
     isClean &&
       `no ${older.length > 0 ? 'new ' : ''}unreported commit in ${counted(comparisons.length, 'comparison')} of ${someOf(comparisons.map(branchOf))}; the last ${spanOf(asked.endMs - Math.min(...lastTimes.values()))} not compared`,
     open.length > 0 && `${counted(open.length, 'unreported commit')}: ${namesOf(open)}`,
     unnamed > 0 && `${counted(unnamed, 'comparison')} with unreported commits that no entry names`,
+    stopped.length > 0 && `no comparison of ${someOf(stopped)}`,
     late.length > 0 && `${counted(late.length, 'commit')} reported late: ${namesOf(late)}`,
     older.length > 0 && `${older.length} found before the period: ${namesOf(older)}`,
   ]
@@ -58,7 +61,7 @@ export function unreported(asked: Asked): Answer {
     ...Map.groupBy(comparisons, (each) => JSON.stringify([branchOf(each), each.event.reporter])).values(),
   ]
   return {
-    found: isClean ? 'evidence' : 'exceptions',
+    found: !isClean ? 'exceptions' : stopped.length > 0 ? 'gap' : 'evidence',
     short,
     text: `The ledger shows ${short}. Other branches, and commits after the last comparison, were not examined. ${reportersOf([...commits, ...comparisons].map(({ event }) => event))}`,
     plots: [],
