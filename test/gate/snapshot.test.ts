@@ -60,6 +60,15 @@ describe('the input of a snapshot', () => {
     for (const phase of ['Succeeded', 'Failed']) assert.deepEqual(times(phase), [HOUR, HOUR, HOUR])
   })
 
+  it('has an evicted pod whose container the runtime has lost', () => {
+    const containerStatuses = having('', {
+      terminated: { reason: 'ContainerStatusUnknown', startedAt: null },
+    })
+    const status = { phase: 'Failed', startTime: '1970-01-01T01:00:00Z', containerStatuses }
+    const [use] = read({ containers: asking(`${APP}@${A}`) }, status)
+    assert.deepEqual([use?.digest, use?.ranAtMs], [A, HOUR])
+  })
+
   it('has a waiting container only if its digest is known', () => {
     for (const status of [{ phase: 'Pending' }, { containerStatuses: having('', { waiting: {} }) }]) {
       assert.deepEqual(digests({ containers: asking(`${APP}:1`) }, status), [])

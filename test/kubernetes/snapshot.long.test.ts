@@ -199,7 +199,8 @@ describe('snapshots of a Kubernetes cluster', function () {
     ])
     assert.equal(excepted.code, 0)
     await succeed('security', `${about} exception.withdrawn --data {}`)
-    const startedAt = new Date(Date.now() + 1_000).toISOString()
+    // It has started before the previous snapshot was recorded, but is missing from that list.
+    const startedAt = new Date(Date.now() - 60_000).toISOString()
     await start('default', 'brief', 'Succeeded', { terminated: { startedAt } })
     assert.deepEqual(resultsOf(await runJob('--json')), [
       'brief refused started',

@@ -9,7 +9,7 @@ const headers = { authorization: `Bearer ${readFileSync(tokenFile, 'utf8').trim(
 // Only these fields are kept: the arguments and variables of containers may be secrets.
 const FIELDS = [
   ...['metadata', 'namespace', 'name', 'spec', 'containers', 'initContainers', 'ephemeralContainers'],
-  ...['volumes', 'image', 'reference', 'status', 'phase', 'imageID'],
+  ...['volumes', 'image', 'reference', 'status', 'phase', 'startTime', 'imageID'],
   ...['containerStatuses', 'initContainerStatuses', 'ephemeralContainerStatuses'],
   ...['state', 'waiting', 'running', 'terminated', 'startedAt'],
 ]

@@ -48,8 +48,11 @@ function usesInPod(pod: JsonObject): ImageUse[] {
       const image = imageOf(spec?.image ?? status?.image, status?.imageID)
       const terminated = at(status, 'state.terminated')
       // An init container has prepared what still runs, and another container may be restarted.
-      if (isFinished || (terminated && list === 'ephemeralContainers'))
-        return status?.imageID ? [{ ...image, ranAtMs: timeAt(terminated, 'startedAt') }] : []
+      if (isFinished || (terminated && list === 'ephemeralContainers')) {
+        // After an eviction, the status may have neither an image nor a time.
+        const ranAtMs = timeAt(terminated, 'startedAt') || timeAt(pod, 'status.startTime')
+        return status?.imageID || (terminated && image.digest) ? [{ ...image, ranAtMs }] : []
+      }
       const isWaiting = status
         ? at(status, 'state.waiting') !== undefined
         : phase === 'Pending' || list === 'ephemeralContainers'

@@ -30,6 +30,8 @@ export interface Taken {
 
 /** How far back the previous snapshot is sought. A month of hourly ones can be large, so the short period comes first. */
 const PREVIOUS_DAYS = [2, 40]
+/** A list of pods is older than its snapshot, by at most the deadline of the chart's job. */
+const LIST_AGE_MS = 900_000
 
 /** What the admission webhook reads, and the requests for snapshots. */
 export function wantedFor(rules: LoadedRules): Wanted {
@@ -49,8 +51,10 @@ export async function takeSnapshot(
   const asked = request!.own
   const { events, asOf } = log.recent
   const previous = await readPrevious(log, asked)
-  // What has started and finished between two snapshots counts once.
-  const current = uses.filter(({ ranAtMs }) => ranAtMs === undefined || (previous && ranAtMs > previous.atMs))
+  // What has started and finished between two lists counts too.
+  const current = uses.filter(
+    ({ ranAtMs }) => ranAtMs === undefined || (previous && ranAtMs > previous.atMs - LIST_AGE_MS),
+  )
   const running = judgeUses(current, { gate: new Gate(log, rules), rules, events, asked, ignored })
   const images = withChanges(running, previous)
   const parts = partsOf(images, { asked: asked.index, base: previous?.base, policy, ignored })
