@@ -10,6 +10,8 @@ import { readData } from './read-data.ts'
 export const SNAPSHOT = 'snapshot.taken'
 /** Recorded first, so that the node cannot serve a stale state. */
 export const SNAPSHOT_ASKED = 'snapshot.asked'
+/** With the name of the environment, it is the default source of both. */
+export const ENVIRONMENT_SOURCES = '/environments/'
 
 export const SNAPSHOT_LIMITS = { images: 20_000, places: 3, patterns: 50, textBytes: 2_000 } as const
 

@@ -1,16 +1,20 @@
 /** The sources that admins require to report, and the times in which one was silent for too long. */
+import { exceedsUtf8 } from '../../../src/bytes.ts'
 import { FormatError } from '../../../src/errors.ts'
 import { array, fields, type Json, text } from '../../../src/json.ts'
 import { matches } from '../../../src/ledger/pattern.ts'
 import { parseDuration } from '../../platform/times.ts'
 import type { RecordedEvent } from '../recorded-event.ts'
 import { readData } from './read-data.ts'
-import { RECONCILIATION_TYPES } from './unreported.ts'
+import { ENVIRONMENT_SOURCES, SNAPSHOT, SNAPSHOT_ASKED } from './running.ts'
+import { RECONCILIATION, RECONCILIATION_TYPES } from './unreported.ts'
 
 /** Declares the sources in `data.sources`. Without that member, as from earlier releases, it leaves them as they are. */
 export const ALERT_RULES_TYPE = 'dev.quantum-audit-trail.alert-rules.changed.v1'
 
 const SOURCES_MAX = 100
+/** The list must fit into one entry with the rules. */
+const LIST_BYTES_MAX = 32_000
 const PATTERN_BYTES_MAX = 200
 const SILENCE_MS_MAX = 366 * 86_400_000
 
@@ -54,7 +58,7 @@ export interface Silence {
 /** Throws FormatError. */
 export function requiredSourcesFromJson(value: Json | undefined): RequiredSource[] {
   const names = new Set<string>()
-  return array(value, '"sources"', 0, SOURCES_MAX).map((item, i) => {
+  const sources = array(value, '"sources"', 0, SOURCES_MAX).map((item, i) => {
     const what = `Item ${i + 1} of "sources"`
     const { source, type, maxSilence } = fields(item, what, ['source', 'maxSilence'], ['type'])
     const ms = typeof maxSilence === 'string' && maxSilence.length <= 16 && parseDuration(maxSilence)
@@ -72,19 +76,25 @@ export function requiredSourcesFromJson(value: Json | undefined): RequiredSource
     names.add(name)
     return required
   })
+  if (!exceedsUtf8(JSON.stringify(sources), LIST_BYTES_MAX)) return sources
+  throw new FormatError('too-large', `"sources" has more than ${LIST_BYTES_MAX} bytes. Shorten its patterns.`)
 }
 
 export function sourceName({ source, type }: Pick<RequiredSource, 'source' | 'type'>): string {
   return type === undefined ? source : `${source} (${type})`
 }
 
-/** A reconciliation has the source of its repository, and must not hide that the webhook is off. So it counts only by its type. */
+/** Whether such an event ends a silence. */
 export function isFrom(
   required: Pick<RequiredSource, 'source' | 'type'>,
   { source, type }: { readonly source: string; readonly type: string },
 ): boolean {
   if (!matches(required.source, source)) return false
-  return required.type === undefined ? !RECONCILIATION_TYPES.includes(type) : matches(required.type, type)
+  // A check records these even if it then fails.
+  if (type === SNAPSHOT_ASKED || type === RECONCILIATION.started) return required.type === type
+  if (required.type !== undefined) return matches(required.type, type)
+  // A check that has the source of its cluster or repository must not hide that the webhook is off.
+  return type === SNAPSHOT ? source.startsWith(ENVIRONMENT_SOURCES) : !RECONCILIATION_TYPES.includes(type)
 }
 
 /** The lists that nodes have recorded for admins. The events of ALERT_RULES_TYPE need their `data`. */

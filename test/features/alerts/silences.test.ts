@@ -67,12 +67,33 @@ describe('a required source', () => {
     )
   })
 
+  it('does not report through a check that has only begun', () => {
+    for (const type of ['snapshot.asked', 'reconciliation.started']) {
+      const source = '/environments/production'
+      const counts = (required: object) => isFrom({ source, ...required }, { source, type })
+      assert.deepEqual([{}, { type: '*' }, { type }].map(counts), [false, false, true])
+    }
+  })
+
+  it("does not report through a snapshot that shares the source of a cluster's audit log", () => {
+    const counts = (source: string) => isFrom({ source }, { source, type: 'snapshot.taken' })
+    assert.deepEqual(['https://k8s.example', '/environments/production'].map(counts), [false, true])
+  })
+
   it('is refused with the reason if it is malformed', () => {
     for (const [sources, message] of [
       [CI, /must be a list/],
       [[{ source: '/ci' }], /lacks "maxSilence"/],
       [[{ ...CI, reporter: 'ci' }], /reporter/],
       [[CI, CI], /twice/],
+      [
+        Array.from({ length: 100 }, (_, i) => ({
+          ...CI,
+          source: `/${i}`.padEnd(200, 's'),
+          type: 't'.repeat(200),
+        })),
+        /Shorten/,
+      ],
       ...[60, '0s', '2y', 'daily'].map((maxSilence) => [[{ ...CI, maxSilence }], /such as "30m"/]),
     ] as [Json, RegExp][])
       assert.throws(() => ruleChangeFromJson({ sources }), message)

@@ -2,7 +2,13 @@
 import { isText } from '../../../../src/json.ts'
 import { asOfSentence } from '../../../../src/light/view-age.ts'
 import { printJson, printText } from '../../../cli/output.ts'
-import { lacksPass, type RunningImage, referenceOf, SNAPSHOT_LIMITS } from '../../../history/model/running.ts'
+import {
+  ENVIRONMENT_SOURCES,
+  lacksPass,
+  type RunningImage,
+  referenceOf,
+  SNAPSHOT_LIMITS,
+} from '../../../history/model/running.ts'
 import { inFile, readTextInput } from '../../../platform/files.ts'
 import { OperationError } from '../../../platform/operation-error.ts'
 import { counted, printable, table } from '../../../platform/text.ts'
@@ -28,7 +34,7 @@ const SHOWN_MAX = 50
 export async function snapshot(path: string, options: SnapshotOptions): Promise<boolean> {
   checkOptions(options)
   const { environment, ignore: ignored = [] } = options
-  const source = options.source ?? `/environments/${encodeURIComponent(environment)}`
+  const source = options.source ?? ENVIRONMENT_SOURCES + encodeURIComponent(environment)
   const rules = await loadRules(options.policy, options.trustedRoot)
   const text = await readTextInput(path, INPUT_BYTES_MAX)
   const uses = inFile(path, () => readUses(text))
