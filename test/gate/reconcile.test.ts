@@ -33,10 +33,14 @@ function updatesFrom(recorded: string): Update[] {
   })
 }
 
-function unreported(history: string, recorded: string, { heardMs = 99, since = '' } = {}): string {
+function unreported(
+  history: string,
+  recorded: string,
+  { heardMs = 99, since = '', elsewhere = '>x' } = {},
+): string {
   const [graph, updates] = [graphOf(history), updatesFrom(recorded)]
   const tip = graph.get(id(history.split(' ').at(-1)![0]!))!
-  const start = graph.get(id(since)) ?? baselineOf(graph, updates, heardMs)!
+  const start = graph.get(id(since)) ?? baselineOf(graph, updates, heardMs, updatesFrom(elsewhere))!
   return compare(graph, updates, tip, start)
     .unreported.map(([letter]) => letter)
     .join('')
@@ -64,6 +68,12 @@ describe('the comparison of a branch with the ledger', () => {
     ['leaves out pushes that the clone has not fetched', 'a ba', 'a>b x>y', ''],
     ['accepts a reset into older history', 'a ba cb da', 'b>c c>a a>d', ''],
     ['does not let a recreated branch report its history', LINE, 'a>b >e:cde', 'cd'],
+    ['finds a reset to a reported tip', 'a ba cb', 'a>b b>x b>c', 'b'],
+    ['finds a reset into a reported push', 'a ba cb db', 'a>c b>d', 'b'],
+    ['finds the return of a removed commit', 'a ba cb', 'a>b b b>a b>c', 'b'],
+    ['accepts a reset that is delivered late', 'a ba cb', 'a>b b>x b>c x>b', ''],
+    ['accepts a push that two webhooks deliver', LINE, 'a>b b>e b>e', ''],
+    ['accepts a push after a merge whose own push is lost', LINE, 'a>b c c>e', ''],
   ] as const) {
     it(name, () => assert.equal(unreported(history, recorded), expected))
   }
@@ -71,6 +81,11 @@ describe('the comparison of a branch with the ledger', () => {
   it('begins when the ledger heard of the repository, unless the branch was created later', () => {
     assert.equal(unreported(LINE, 'd>e', { heardMs: 1 }), 'cd')
     assert.equal(unreported(LINE, '>d d>e', { heardMs: 1 }), '')
+  })
+
+  it('leaves out what was reported under an earlier name of the branch', () => {
+    assert.equal(unreported(LINE, 'd>e', { heardMs: 0, elsewhere: 'a>c' }), 'd')
+    assert.equal(unreported(LINE, 'd>e', { heardMs: 0, elsewhere: '>c' }), 'bcd')
   })
 
   it('begins at a given commit', () => {
@@ -108,13 +123,20 @@ describe('the recorded pushes of a repository', () => {
     push(3, 'mirror.example', 'acme/app', 'main'),
     push(4, 'git.example', 'acme/app', 'main', 'relay'),
   ]
-  const found = (name: string, host?: string, reporters?: string[]) =>
-    updatesOf(eventsOfRepository(events, { name, host, reporters }), 'main').map(({ index }) => index)
+  const found = (names: string, host?: string, reporters?: string[]) =>
+    updatesOf(
+      eventsOfRepository(events, { names: names.split(' '), host, reporters }),
+      (branch) => branch === 'main',
+    ).map(({ index }) => index)
 
   it('exclude other branches, forks, mirrors and submitters', () => {
     assert.deepEqual(found('Acme/App', 'git.example'), [0])
     assert.deepEqual(found('https://mirror.example/acme/app'), [3])
     assert.deepEqual(found('acme/app', 'git.example', ['relay']), [4])
+  })
+
+  it('include those under each name of a renamed repository, once and in order', () => {
+    assert.deepEqual(found('fork/app acme/app Acme/App', 'git.example'), [0, 2])
   })
 
   it('are not guessed', () => {

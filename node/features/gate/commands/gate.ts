@@ -106,7 +106,8 @@ function addReconcileCommand(gate: Command, program: Command): void {
     .option('--branch <name>', 'the branch to compare (default: the default branch of origin)')
     .option(
       '--repository <name>',
-      "its name or source in the forge's events (default: from the URL of origin)",
+      "its name or source in the forge's events; repeat it for former names (default: from the URL of origin)",
+      (value: string, earlier: string[] = []) => [...earlier, value],
     )
     .option(
       '--since <commit>',

@@ -12,7 +12,7 @@ import type { LogOptions } from './options.ts'
 
 export interface ReconcileOptions extends LogOptions {
   readonly branch?: string
-  readonly repository?: string
+  readonly repository?: readonly string[]
   readonly reporter?: readonly string[]
   readonly since?: string
   readonly source?: string
@@ -24,8 +24,8 @@ export interface ReconcileOptions extends LogOptions {
 export async function reconcileBranch(options: ReconcileOptions): Promise<boolean> {
   const { remote = '', branch, tip } = await readBranch(options.branch)
   const origin = gitContext({ remote, commit: undefined, ref: undefined })
-  const name = options.repository ?? origin.attributes.repository
-  if (typeof name !== 'string' || name === '') {
+  const names = options.repository ?? [String(origin.attributes.repository ?? '')]
+  if (names.includes('')) {
     const message =
       'The remote "origin" does not name a repository. Give it with --repository, such as acme/app.'
     throw new OperationError('usage', message)
@@ -33,7 +33,7 @@ export async function reconcileBranch(options: ReconcileOptions): Promise<boolea
   const since = options.since === undefined ? undefined : await resolveCommit(options.since)
   const log = await openLog(options, WANTED)
   const result = await reconcile(log, {
-    repository: { name, host: origin.source?.split('/')[2]?.toLowerCase(), reporters: options.reporter },
+    repository: { names, host: origin.source?.split('/')[2]?.toLowerCase(), reporters: options.reporter },
     ...{ branch, tip, since, source: options.source },
     waitMs: 1_000 * options.grace,
     onWait() {

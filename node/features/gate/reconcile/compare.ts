@@ -15,11 +15,13 @@ export interface Difference {
  * The last commit from before the ledger heard of the branch. Undefined if the clone has no commit of any update.
  * @param updates in the order of the ledger
  * @param heardMs when the ledger first heard of the repository
+ * @param elsewhere the updates of its other branches
  */
 export function baselineOf(
   graph: CommitGraph,
   updates: readonly Update[],
   heardMs: number,
+  elsewhere: readonly Update[],
 ): GitCommit | undefined {
   const starts = updates.flatMap((update) => {
     const [before, after] = [beforeOf(graph, update), graph.get(update.after)]
@@ -34,8 +36,11 @@ export function baselineOf(
     if (isEarlier(each.after) && graph.positionOf(each.start) >= graph.positionOf(first.start)) first = each
   }
   let { start } = first
-  // The first deliveries for this branch may be the missing ones.
-  while (first.before && start.committedMs > heardMs && start.parents.length > 0)
+  const otherTips = new Set(
+    elsewhere.filter((each) => beforeOf(graph, each)).map(({ after }) => graph.get(after)),
+  )
+  // The first deliveries for this branch may be the missing ones, unless it was renamed or made from another branch.
+  while (first.before && !otherTips.has(start) && start.committedMs > heardMs && start.parents.length > 0)
     start = graph.get(start.parents[0])!
   return start
 }
@@ -52,6 +57,7 @@ export function compare(
 ): Difference {
   const isOld = graph.historyOf(since)
   const reported = new Set(updates.flatMap((update) => broughtBy(graph, update)))
+  for (const id of unexplainedTips(graph, updates)) reported.delete(id)
   const lastOld = updates.findLastIndex(({ after }) => isOld(graph.get(after)))
   const lastKnown = updates.findLastIndex(({ after }) => graph.get(after))
   const earlierTips = updates.flatMap(({ before, after }, i) => {
@@ -72,6 +78,18 @@ export function compare(
     ...new Set(earlierTips.filter((id) => !graph.get(id))),
   ]
   return { commits: ids.length, unreported: ids.filter((id) => !reported.has(id)), reported }
+}
+
+/** Commits that the branch has left more often than it has reached them, as after an unreported reset. */
+function unexplainedTips(graph: CommitGraph, updates: readonly Update[]): string[] {
+  const arrivals = Map.groupBy(updates, ({ after }) => graph.get(after)?.id ?? after)
+  return [...Map.groupBy(updates, ({ before }) => before)].flatMap(([id, departures]) => {
+    if (id === undefined) return []
+    const all = arrivals.get(id) ?? []
+    // A merge and its push are one move, and so is a push that two webhooks deliver.
+    const reached = all.filter(({ kind }) => kind === 'push').length || Math.min(all.length, 1)
+    return new Set(departures.map(({ after }) => after)).size > reached ? id : []
+  })
 }
 
 /** The newest update, if the branch in the clone does not contain it. */

@@ -75,7 +75,7 @@ interface Compared extends Difference {
 /** Throws OperationError `not-judged` if the clone and the ledger cannot be compared. */
 export async function reconcile(log: GateLog, request: Request): Promise<Reconciled> {
   const { branch, tip, waitMs } = request
-  const subject = `${request.repository.name}:${branch}`
+  const subject = `${request.repository.names[0]}:${branch}`
   const sizeBefore = log.recent.size
   const [started] = await log.ask([
     await eventOf(RECONCILIATION.started, subject, { branch, tip }, request.source),
@@ -157,12 +157,13 @@ async function compareWith({ recent }: GateLog, request: Request): Promise<Compa
   const { branch, tip } = request
   const events = eventsOfRepository(recent.events, request.repository)
   const repository = events[0]!.facts!.repository!
-  const updates = updatesOf(events, branch)
+  const updates = updatesOf(events, (each) => each === branch)
   const graph = await readGraph([tip, ...updates.flatMap(({ before, after }) => [before ?? after, after])])
   const [head, given] = [graph.get(tip)!, graph.get(request.since)]
   if (request.since !== undefined && !graph.historyOf(head)(given))
     throw new OperationError('usage', `--since must name a commit in the history of ${branch}.`)
-  const baseline = baselineOf(graph, updates, events[0]!.recordedMs)
+  const elsewhere = updatesOf(events, (each) => each !== branch)
+  const baseline = baselineOf(graph, updates, events[0]!.recordedMs, elsewhere)
   // The pushes of older commits may have been recorded, and pruned.
   const isPruned = recent.prunedToMs !== undefined && baseline && graph.historyOf(baseline)(given)
   const since = isPruned ? baseline : (given ?? baseline)

@@ -18,8 +18,8 @@ export interface Update {
 }
 
 export interface WantedRepository {
-  /** Its name or its source in the forge's events. */
-  readonly name: string
+  /** Its name or its source in the forge's events. A renamed repository has several. */
+  readonly names: readonly string[]
   /** That of the clone's remote. It tells repositories of the same name apart. */
   readonly host?: string | undefined
   /** By default the webhooks of nodes: any submitter can write an event that looks like a push. */
@@ -29,7 +29,16 @@ export interface WantedRepository {
 /** The pushes and merges of all its branches, at least one. Throws OperationError `not-judged`. */
 export function eventsOfRepository(
   events: readonly RecordedEvent[],
-  { name, host, reporters }: WantedRepository,
+  wanted: WantedRepository,
+): RecordedEvent[] {
+  const found = new Set(wanted.names.flatMap((name) => eventsOfName(events, name, wanted)))
+  return events.filter((each) => found.has(each))
+}
+
+function eventsOfName(
+  events: readonly RecordedEvent[],
+  name: string,
+  { host, reporters }: WantedRepository,
 ): RecordedEvent[] {
   const all = events.filter(
     (each) => each.facts?.repository !== undefined && (isKind(each, 'push') || isKind(each, 'merged change')),
@@ -60,11 +69,14 @@ export function eventsOfRepository(
   return found
 }
 
-export function updatesOf(events: readonly RecordedEvent[], branch: string): Update[] {
+export function updatesOf(
+  events: readonly RecordedEvent[],
+  isWanted: (branch: string | undefined) => boolean,
+): Update[] {
   return events.flatMap(({ index, commit, mergeCommits = [], facts: { push, request } = {} }): Update[] => {
-    if (push?.branch === branch && commit !== undefined)
+    if (push && isWanted(push.branch) && commit !== undefined)
       return [{ index, kind: 'push', after: commit, before: push.before, commits: push.commits }]
-    return request?.base === branch ? mergeCommits.map((after) => ({ index, kind: 'merge', after })) : []
+    return isWanted(request?.base) ? mergeCommits.map((after) => ({ index, kind: 'merge', after })) : []
   })
 }
 
