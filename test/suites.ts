@@ -100,7 +100,7 @@ export const SUITES: readonly Suite[] = [
     seconds: 400,
   },
   { name: 'go', critical: 'verdicts', tests: long('go'), programs: ['go'], seconds: 80 },
-  { name: 'governance', tests: long('governance'), programs: ['chromium'], seconds: 240 },
+  { name: 'governance', tests: long('governance'), programs: ['chromium', 'gitea'], seconds: 300 },
   { name: 'install', tests: ['test/package/install.long.test.ts'], seconds: 340 },
   {
     name: 'integrations',

@@ -7,12 +7,12 @@ import { text } from 'node:stream/consumers'
 import type { Reconciled } from '../../node/features/gate/reconcile/reconcile.ts'
 import { changeSettings } from '../../scripts/support/settings.ts'
 import { qat, type RunOptions, scratch, untilPrinted } from '../cli/run-qat.ts'
+import { GiteaServer, PASSWORD } from '../gate/forges/gitea-server.ts'
 import { event, startCluster, type TestCluster, until } from '../support/cluster.ts'
 import { findProgram } from '../support/find-program.ts'
 import { freePorts } from '../support/free-ports.ts'
 import { git } from '../support/git.ts'
 import { PLAIN_SECRET } from '../support/webhook-sender.ts'
-import { GiteaServer, PASSWORD } from './forges/gitea-server.ts'
 
 describe('qat gate reconcile', function () {
   this.timeout(300_000)
