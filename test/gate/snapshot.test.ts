@@ -116,12 +116,12 @@ describe('the input of a snapshot', () => {
 describe('the verdicts of a snapshot', () => {
   type Logged = readonly [type: string, data: JsonObject, submitter?: string]
   function verdicts(
-    evidence: string,
+    evidence: string | readonly object[],
     logged: readonly Logged[],
     uses: readonly ImageUse[] = [{ name: APP, digest: A }],
     ignored: string[] = [],
   ) {
-    const needs = [{ phase: 'test', evidence, reporters: ['ci'] }]
+    const needs = typeof evidence === 'string' ? [{ phase: 'test', evidence, reporters: ['ci'] }] : evidence
     const rules = readGateRules(JSON.stringify({ workloads: [{ name: 'app', subjects: [APP], needs }] }))
     const events = logged.map(([type, data, submitter = 'ci'], index) =>
       recordedEvent({ type, source: '/ci', subject: 'app@1', data }, { index, recordedMs: 0, submitter }),
@@ -145,6 +145,15 @@ describe('the verdicts of a snapshot', () => {
     assert.equal(given(['deployment.succeeded', { artifact: A, environment: 'staging' }]), 'unrecorded')
     assert.equal(given(['deployment.succeeded', { artifact: A, environment: 'prod' }]), 'passed')
     assert.equal(given(['gate.passed', { artifact: A }]), 'passed')
+  })
+
+  it('agree with the gate about a requirement in warning mode', () => {
+    const enforced = { phase: 'test', evidence: 'passed gate' }
+    const tried = { phase: 'test', evidence: 'security scan', mode: 'warn' }
+    const passed: Logged = ['gate.passed', { artifact: A }]
+    assert.equal(verdicts([enforced, tried], [passed]), 'passed')
+    assert.equal(verdicts([enforced, tried], []), 'refused')
+    assert.equal(verdicts([tried], [passed]), 'refused')
   })
 
   it('give a manifest the pass of its index, but not on the word of others', () => {

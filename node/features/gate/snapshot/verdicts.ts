@@ -11,7 +11,7 @@ import type { RecordedEvent } from '../../../history/recorded-event.ts'
 import type { Gate } from '../gate.ts'
 import { workloadOf } from '../gate-rules.ts'
 import type { Image } from '../images.ts'
-import { type Judged, outcomeOf } from '../judge.ts'
+import { decisiveOf, type Judged, outcomeOf } from '../judge.ts'
 import type { LoadedRules } from '../rules-file.ts'
 import type { ImageUse } from './pod-list.ts'
 
@@ -67,7 +67,7 @@ function judgeOf({ gate, rules, events, asked }: Judging): (image: Image) => Ver
       const data = { policy: rules.file, artifact, ...(artifact !== digest && { manifests: [digest] }) }
       // Without the commit of a pipeline that takes the snapshot, whose evidence says nothing about this image.
       const event = { type: 'gate.asked', source: asked.source, subject: `${name}@${artifact}`, data }
-      const judged = gate.expect({ event, workload }, asked.recordedMs)
+      const judged = decisiveOf(gate.expect({ event, workload }, asked.recordedMs))
       return { judged, ...verdictBy(judged, released.has(artifact)) }
     }
     const own = judge(digest)
