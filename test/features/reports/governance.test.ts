@@ -48,6 +48,11 @@ describe('gate exceptions in a report', () => {
     assert.deepEqual(column(found, 'uses'), [1, 0, 0])
   })
 
+  it('count one use for a release, however many decisions it has', () => {
+    const found = answer('exceptions', decided('gate.warned', 9), decided('gate.passed', 9))
+    assert.equal(column(found, 'uses')[0], 1)
+  })
+
   it('include one that only a decision names', () => {
     assert.deepEqual(column(answer('exceptions', decided('gate.passed', 9)), 'granted_by'), [
       'security, according to gate',

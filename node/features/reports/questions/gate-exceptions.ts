@@ -114,7 +114,7 @@ function grantedIn({ history, period }: Asked, decisions: readonly RecordedEvent
         all.push(cited)
         byKey.set(key, [cited])
       }
-      for (const { uses } of byKey.get(key)!) if (uses.at(-1) !== decision) uses.push(decision)
+      for (const { uses } of byKey.get(key)!) uses.push(decision)
     }
   }
   return all.sort((a, b) => a.event.index - b.event.index)
@@ -134,6 +134,7 @@ function granterOf(
 }
 
 function itemOf({ exception, event, uses, state, withdrawal }: Granted & ExceptionState): Item {
+  const releases = [...new Set(uses.map(({ subject }) => subject))]
   return {
     of: event,
     result: uses.length > 0 ? 'exception' : 'no exception',
@@ -148,8 +149,8 @@ function itemOf({ exception, event, uses, state, withdrawal }: Granted & Excepti
       state,
       withdrawn: timeCell(withdrawal?.recordedMs),
       withdrawn_by: withdrawal?.reporter,
-      uses: uses.length,
-      used_for: [...new Set(uses.map(({ subject }) => subject))].join(' '),
+      uses: releases.length,
+      used_for: releases.join(' '),
       first_use_entry: uses[0]?.index,
     },
   }
