@@ -49,7 +49,7 @@ describe('the frame of the dashboard', function () {
     await page.click('nav >> text=Explorer')
     const [id] = /[0-9a-f]{64}/.exec((await page.getAttribute(firstEntry, 'href'))!)!
     await open(`#/entry/${id}`)
-    await page.waitForFunction(() => document.title.startsWith('tester finished build'))
+    await page.waitForFunction(() => document.title.startsWith('Finished build'))
     assert.match(await focused(), /^<h1/)
     await open('#/explorer')
     await page.waitForFunction(() => document.title.startsWith('Explorer'))
