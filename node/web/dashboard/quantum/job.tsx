@@ -14,9 +14,9 @@ import { useRecords, useShown } from './records.ts'
 import { Run, transpilationOf } from './run.tsx'
 import { Legend, TimeLine } from './time-line.tsx'
 
-/** Entries of one page. Each may have many records, and the time line shows them bit by bit. */
-const LIMIT = 20
-const ROWS = 50
+/** Entries of one page. An entry has one record, or many if it is a batch, so a page fills the rows of the time line. */
+const LIMIT = 50
+const ROWS = LIMIT
 const RESULTS_SHOWN = 6
 
 export function Job({ id }: { readonly id: string }) {
