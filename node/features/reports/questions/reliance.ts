@@ -1,5 +1,5 @@
 /** Notes which gate exception or emergency release has let an item through. The note never changes the item's result. */
-import { EXCEPTION_TYPES, type Reliance } from '../../../capture/exception-facts.ts'
+import { EXCEPTION_TYPES, GRANTED, type Reliance } from '../../../capture/exception-facts.ts'
 import { commitsOf } from '../../../history/commits.ts'
 import { relianceClauses, whyLapsed } from '../../../history/model/exceptions.ts'
 import type { RecordedEvent } from '../../../history/recorded-event.ts'
@@ -15,7 +15,7 @@ export function withReliance(matches: readonly Match[], needs: string, asked: As
   const decisions = asked.period.events.filter(
     ({ type, facts }) => facts?.reliance && ADMITTING.includes(type),
   )
-  const changes = asked.history.filter(({ type }) => EXCEPTION_TYPES.includes(type))
+  const changes = asked.history.filter(({ type }) => EXCEPTION_TYPES.includes(type) && type !== GRANTED)
   const names: readonly string[] = [needs, ...(asked.group(needs).kinds ?? [])]
   const relianceFor = ({ facts }: RecordedEvent): Reliance => ({
     ...facts?.reliance,
@@ -24,13 +24,24 @@ export function withReliance(matches: readonly Match[], needs: string, asked: As
     ),
   })
   const relevant = decisions.filter((each) => relianceClauses(relianceFor(each)).length > 0)
+  const byIndex = new Map(relevant.map((each) => [each.index, each]))
+  const byName = Map.groupBy(
+    relevant.flatMap((decision) => namesOf(decision).map((name) => ({ name, decision }))),
+    ({ name }) => name,
+  )
+  const newestFor = (event: RecordedEvent): RecordedEvent | undefined =>
+    namesOf(event)
+      .flatMap(
+        (name) =>
+          byName
+            .get(name)
+            ?.findLast(({ decision }) => decision.index <= event.index && isOfSameRelease(decision, event))
+            ?.decision ?? [],
+      )
+      .sort((a, b) => b.index - a.index)[0]
   return matches.map((match) => {
     const { event, other, why } = match
-    const decision = relevant.findLast((each) =>
-      why === undefined
-        ? each.index === other?.index
-        : each.index <= event.index && isOfSameRelease(each, event),
-    )
+    const decision = why === undefined ? other && byIndex.get(other.index) : newestFor(event)
     if (!decision) return match
     const reliance = relianceFor(decision)
     const lapsed = whyLapsed(reliance, changes, event.recordedMs)
@@ -40,6 +51,10 @@ export function withReliance(matches: readonly Match[], needs: string, asked: As
       reliance: `The gate (${decision.reporter}, entry ${decision.index}) relied on ${clauses}${lapsed ? `; but ${lapsed}` : ''}`,
     }
   })
+}
+
+function namesOf(event: RecordedEvent): string[] {
+  return [event.subject, ...(event.artifacts ?? []), ...commitsOf(event)]
 }
 
 /** By the most exact thing that both name. One commit can hold several services. */
