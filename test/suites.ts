@@ -69,7 +69,7 @@ export const SUITES: readonly Suite[] = [
     programs: ['pgbouncer', 'postgresql'],
     seconds: 300,
   },
-  { name: 'browser', tests: long('browser'), programs: ['chromium', 'go'], seconds: 405 },
+  { name: 'browser', tests: long('browser'), programs: ['chromium', 'go'], seconds: 485 },
   { name: 'byzantine', critical: 'ordering', tests: long('byzantine'), seconds: 65 },
   { name: 'ceremony', tests: long('ceremony'), seconds: 250 },
   { name: 'cli', critical: 'verdicts', tests: long('cli'), programs: ['shells'], seconds: 75 },

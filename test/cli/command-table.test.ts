@@ -131,7 +131,7 @@ describe('completion', () => {
     ['query --order=a', ['asc']],
     ['query --order =', ['asc', 'desc']],
     ['query --subject ', []],
-    ['gate --subject coverage s', ['serve']],
+    ['gate --subject coverage s', ['serve', 'snapshot']],
     ['verify --policy ', 'files'],
     ['verify ', 'files'],
     ['start --dir ', 'directories'],

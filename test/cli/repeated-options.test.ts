@@ -12,6 +12,7 @@ const commandsIn = (command: Command): Command[] => [command, ...command.command
 /** Pairs of values. Each option takes at least one of them. */
 const PAIRS = [
   ['one', 'two'],
+  ['code', 'test'],
   ['2', '3'],
   ['2000', '3000'],
   ['http://one.example', 'http://two.example'],

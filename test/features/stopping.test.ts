@@ -30,6 +30,7 @@ describe('a round whose read fails', () => {
           clock: { ...systemClock, every },
           logger: { warn: (facts: unknown) => warnings.push(facts) },
           reader: { query, view: () => ({ status: { size: 1, finalSize: 1 } }) },
+          onPruned: () => {},
           readState: async () => ({}),
         } as never).start(stop.signal)
         rounds[0]!()

@@ -74,8 +74,7 @@ function withSender(command: Command): Command {
     .addOption(timeoutOption(30))
 }
 
-export function shortText(value: string, earlier?: string): string {
-  if (earlier !== undefined) throw new InvalidArgumentError('Give this option only once.')
+export function shortText(value: string): string {
   const text = value.trim()
   if (text !== '' && text.length <= REASON_CHARS_MAX) return text
   throw new InvalidArgumentError(`Expected 1 to ${REASON_CHARS_MAX} characters.`)
