@@ -4,7 +4,7 @@
  */
 import { sha256 as noble } from '@noble/hashes/sha2.js'
 import { concat } from '../bytes.ts'
-import { ENTRY_BYTES_MAX } from '../limits.ts'
+import { ENTRY_BYTES_MAX, HASH_BYTES } from '../limits.ts'
 
 type Hash = (bytes: Uint8Array) => Uint8Array
 
@@ -15,6 +15,8 @@ let current: Hash = noble
  * the next call, so never pass a secret in several parts.
  */
 const buffer = new Uint8Array(1 + ENTRY_BYTES_MAX)
+/** Most inputs are inner nodes, and a view is costly to make. */
+const nodeView = buffer.subarray(0, 1 + 2 * HASH_BYTES)
 
 /** Derive no keys with this: a copy of the digest may stay in memory. */
 export function sha256(...parts: readonly Uint8Array[]): Uint8Array {
@@ -25,7 +27,7 @@ export function sha256(...parts: readonly Uint8Array[]): Uint8Array {
     buffer.set(part, length)
     length += part.length
   }
-  return current(buffer.subarray(0, length))
+  return current(length === nodeView.length ? nodeView : buffer.subarray(0, length))
 }
 
 /** Installs an implementation, which must not keep its input. The composition root calls this once. */

@@ -11,11 +11,14 @@ import { inclusionPath } from '../merkle/proof.ts'
 import { entriesRoot } from './block.ts'
 import { type Envelope, type GroupPlace, groupPlaceOf, isEventLeaf, NO_SIGNATURE } from './dsse.ts'
 import { decodeEntry, type Entry, entryFromEnvelope, signEntry } from './entry.ts'
-import { encodeGroupStatement, groupSize } from './group-statement.ts'
+import { encodeGroupStatement, type GroupStatement, groupSize } from './group-statement.ts'
 import { PAYLOAD_TYPES } from './payload-types.ts'
 
 /** No leaf has this byte, so it separates the leaves in the bytes of a whole group. */
 const NEWLINE = 0x0a
+
+/** The leaf hashes that gave a statement's root. A node checks a group at admission, and again in its block. */
+const checked = new WeakMap<GroupStatement, readonly Uint8Array[]>()
 
 /**
  * Signs CloudEvents as a group. Throws FormatError.
@@ -44,6 +47,10 @@ export async function signGroup(
 export function wholeGroup(leaves: readonly Entry[]): Entry {
   if (leaves.at(-1)?.group?.size !== leaves.length - 1) throw partial()
   checkGroups(leaves)
+  checked.set(
+    leaves.at(-1)!.group!,
+    leaves.slice(0, -1).map(({ hash }) => hash),
+  )
   return join(leaves)
 }
 
@@ -120,7 +127,8 @@ export function checkGroups(entries: readonly Entry[]): void {
     const belongs = (event: Entry, position: number): boolean =>
       event.hole !== undefined || isAt(event.envelope, position, group.size, envelope)
     if (!events.every(belongs)) throw partial()
-    if (!equalBytes(rootOf(events), group.root))
+    const isChecked = checked.get(group)?.every((hash, position) => equalBytes(hash, events[position]!.hash))
+    if (!isChecked && !equalBytes(rootOf(events), group.root))
       throw new FormatError('bad-group', 'The events of a group do not hash to the root that was signed.')
     end -= group.size
   }

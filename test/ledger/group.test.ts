@@ -60,7 +60,8 @@ describe('a signed group', () => {
   })
 
   it('is valid only whole, in order and without other leaves', async () => {
-    const [a, b, c, signature] = group.leaves
+    // An earlier check of the true group must not vouch for the others.
+    const [a, b, c, signature] = wholeGroup(group.leaves).leaves
     for (const leaves of [
       [a],
       [signature],
