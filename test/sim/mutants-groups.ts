@@ -15,7 +15,7 @@ export const GROUPS: readonly Mutant[] = [
   {
     why: 'takes an event of another group',
     file: 'src/ledger/group.ts',
-    find: 'if (!equalBytes(rootOf(events), group.root))',
+    find: 'if (!isChecked && !equalBytes(rootOf(events), group.root))',
     replace: 'if (false)',
     flags: LIAR,
   },
