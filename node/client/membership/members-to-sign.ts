@@ -103,7 +103,7 @@ export function newestChangeBy(
   endMs: number,
 ): Promise<NewestChange | undefined> {
   async function read() {
-    const log = await openQuietLog(await trustedLog(asked), asked.policy)
+    const log = await openQuietLog(onceCertified(await trustedLog(asked), asked), asked.policy)
     return newestChange(readReply(await ask(asked, 'membership.get'), presentFromJson), log, asked.rpc)
   }
   return inTime(read(), asked.rpc, endMs)
@@ -187,7 +187,7 @@ async function provenGenesis(
   asked: Asked & { readonly policy: string },
 ): Promise<{ readonly log: OpenLog; readonly proven: Genesis }> {
   try {
-    const log = await openQuietLog(await trustedLog(asked), asked.policy)
+    const log = await openQuietLog(onceCertified(await trustedLog(asked), asked), asked.policy)
     const block = await log.genesis()
     if (!block) throw new FormatError('truncated', 'It does not show its genesis block.')
     return { log, proven: readGenesis(block.bytes) }
@@ -200,6 +200,22 @@ async function provenGenesis(
       'that are pinned, and "qat policy unpin" removes one.'
     throw new OperationError('verification-failed', message, { step: errorCode(cause) }, { cause })
   }
+}
+
+const FIRST_CERTIFICATE = { tries: 40, everyMs: 250 }
+
+/** A new ledger responds before it has elected a leader and certified its genesis. */
+function onceCertified(log: LogToRead, asked: Asked): LogToRead {
+  const read: LogToRead['read'] = async (file) => {
+    const bytes = await log.read(file)
+    if (bytes || file !== CHECKPOINT_PATH) return bytes
+    for (let tries = 0; tries < FIRST_CERTIFICATE.tries; tries++) {
+      if ((await ask(asked, 'checkpoint.get').catch(errorCode)) !== 'not-final') break
+      await sleep(FIRST_CERTIFICATE.everyMs)
+    }
+    return log.read(file)
+  }
+  return { ...log, read }
 }
 
 /** Like `openLog`, but also if the newest certificate is that of the policy's last change. */
